@@ -13,7 +13,7 @@ prepare()
 	mkdir "$1$unpacked"
 	tar -xf "$tarball" --strip-components=1 -C "$1$unpacked"
 	# The build's own copy has packed relocations, which need glibc 2.36.
-	gcc -shared -fPIC -D_GNU_SOURCE -I. -Idaemon -Iinclude \
+	gcc -shared -fPIC -D_GNU_SOURCE -I. -iquote lib -Idaemon -Iinclude \
 	    -o "$1/usr/lib/libnvidia-ml.so.1" tests/unit/gpu/fake_nvml.c
 	say "$(du -h "$tarball" | sed 's|\t.*/| |') was built after $SECONDS s"
 }

@@ -73,7 +73,7 @@ drover_bench(links SOURCES links.c wire.c LIBS drover-cluster)
 drover_bench(door SOURCES door.c etcd.c samples.c LIBS PkgConfig::SQLITE)
 # Simulates non-member nodes in one process, for nodes.sh.
 add_executable(bench-nodes nodes.c)
-target_link_libraries(bench-nodes PRIVATE drover-core-parts)
+target_link_libraries(bench-nodes PRIVATE drover-core-parts drover-join-parts)
 set_target_properties(bench-nodes PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 drover_bench_script(nodes)

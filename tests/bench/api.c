@@ -15,7 +15,7 @@
 
 #include <drover/rows.h>
 
-#include "api/api.h"
+#include "core/api/api.h"
 #include "core/publish/publish.h"
 #include "lib/clock.h"
 

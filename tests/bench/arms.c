@@ -14,9 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/plan/draw.h"
+#include "core/plan/planner.h"
 #include "detect/fault.h"
-#include "plan/draw.h"
-#include "plan/planner.h"
 #include "rules/fault.h"
 #include "rules/strategy.h"
 

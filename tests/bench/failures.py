@@ -2,7 +2,7 @@
 """failures.py PROGRAM DIRECTORY: score the detectors on real failures.
 
 PROGRAM is bench-failures.  DIRECTORY has infinitehbd.csv, GWDG.tar.xz and
-labels.csv; see docs/benchmarks.md.
+labels.csv; see tests/bench/README.md.
 """
 import bisect
 import csv

@@ -142,7 +142,7 @@ begin(struct kinds_run *run, bool alone, int64_t now_ms)
 	int i;
 
 	*run = (struct kinds_run){ .alone = alone, .now_ms = now_ms,
-		.suspicions = { .name = "leader", .tells_cut_off = true },
+		.suspicions = { .name = "leader" },
 		.watch = reconcile_new("leader", NULL),
 		.state = state_of_level(FEATURE_NEWEST) };
 	if (run->watch == NULL || run->state == NULL)

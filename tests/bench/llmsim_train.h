@@ -25,7 +25,7 @@ void	train_add_made(void);
 /* Fit the weights to all folds except one, or to all with TRAIN_NO_FOLD. */
 void	train_fit(struct learner_weights *weights, int without);
 /*
- * Print the weights in the format of daemon/detect/predict/learned/weights.def.
+ * Print the weights in the format of lib/detect/predict/learned/weights.def.
  */
 void	train_print(const struct learner_weights *weights, FILE *out);
 

@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/plan/draw.h"
+#include "core/plan/placement.h"
 #include "detect/fault.h"
-#include "plan/draw.h"
-#include "plan/placement.h"
 #include "rules/fault.h"
 #include "rules/plan_rate.h"
 

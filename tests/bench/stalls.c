@@ -158,6 +158,7 @@ static void
 measure(const char *size, int usual, int times)
 {
 	struct shared *joiner = &servers[1].node.own;
+	struct entry entry;
 	uint64_t id;
 	size_t i;
 
@@ -168,6 +169,10 @@ measure(const char *size, int usual, int times)
 	open_server(&servers[1], "n2", usual);
 	while (!shared_leads(leader) || joiner->phase != SHARED_READY)
 		run_once();
+	node_begin_level(&entry);
+	proposed++;
+	shared_propose(leader, &entry, on_applied, NULL);
+	write_entries(1);
 	write_entries(usual * (times - 1) + 1);
 	longest_ns = longest_cpu_ns = 0;
 	write_entries(usual);

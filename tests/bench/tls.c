@@ -17,7 +17,7 @@
 
 #include <openssl/ssl.h>
 
-#include "api/api.h"
+#include "core/api/api.h"
 #include "core/publish/publish.h"
 #include "lib/clock.h"
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/request.h"
-#include "api/route.h"
+#include "core/api/request.h"
+#include "core/api/route.h"
 #include "fuzz.h"
 
 static void

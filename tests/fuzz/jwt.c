@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "jwt/jwt.h"
+#include "router/jwt/jwt.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/unit/jwt/sign.h"
 

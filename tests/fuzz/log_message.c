@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "effector/examine/examine.h"
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "lib/util.h"
 #include "tests/fuzz/support.h"
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/passed.h"
-#include "api/route.h"
+#include "core/api/passed.h"
+#include "core/api/route.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

@@ -13,7 +13,7 @@
 
 #include "fuzz.h"
 #include "protocol/json_index.h"
-#include "router/translate/ollama.h"
+#include "translate/ollama.h"
 
 static void
 require(bool condition)

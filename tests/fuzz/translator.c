@@ -12,8 +12,8 @@
 
 #include "fuzz.h"
 #include "protocol/json_index.h"
-#include "router/translate/profile.h"
-#include "router/translate/translator.h"
+#include "translate/profile.h"
+#include "translate/translator.h"
 
 static void
 require(int condition)

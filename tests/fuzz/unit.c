@@ -21,7 +21,8 @@ check_status(const char *text)
 	const struct owner owner = { .kind = DROVER_REPAIR_UNIT,
 		.name = "ollama.service" };
 	char description[OWNER_PROBLEM_BYTES];
-	size_t output = unit_parse_output(text);
+	bool is_for_errors;
+	size_t output = unit_parse_output(text, &is_for_errors);
 	struct unit_status status;
 
 	REQUIRE(output == SIZE_MAX ||

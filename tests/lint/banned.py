@@ -24,7 +24,8 @@ BREAKING = ("backend.stuck|backend.badoutput|backend.empty|model.failing|"
 VERDICT_READERS = ("console/", "daemon/router/", "daemon/core/serving/",
                    "daemon/core/optimize/", "daemon/core/heal/availability",
                    "daemon/core/heal/evidence", "daemon/core/heal/impact",
-                   "daemon/core/heal/settle", "daemon/core/heal/stored")
+                   "daemon/core/heal/settle", "daemon/core/heal/stored",
+                   "lib/translate/")
 
 
 @dataclass(frozen=True)
@@ -54,20 +55,20 @@ RULES = [
          "str_clip(row->node, sizeof(row->node), name);"),
     Rule(r"\b(?:uv_)?getaddrinfo\(|\bgethostbyname\w*\(",
          "use net/resolve.h", "uv_getaddrinfo(loop);",
-         ("daemon/net/resolve.c",)),
+         ("lib/net/resolve.c",)),
     Rule(r"\bTCP_USER_TIMEOUT\b", "use net/liveness.h", "TCP_USER_TIMEOUT",
-         ("daemon/net/liveness.c",)),
+         ("lib/net/liveness.c",)),
     # local_rows.c writes the column.
     Rule(r"\bDROVER_HEALTH_(?:HUNG|OK)\b", "use replica/verdict.h",
          "route->health == DROVER_HEALTH_HUNG",
-         ("daemon/replica/verdict.c", "daemon/core/show/local_rows.c")),
+         ("lib/replica/verdict.c", "daemon/core/show/local_rows.c")),
     Rule(r"->(?:canary_passed|unattributed\s*[<>])",
          "use replica/verdict.h", "row->unattributed >= 3",
-         ("daemon/replica/verdict.c", "daemon/core/diagnose/offload_rows.c",
+         ("lib/replica/verdict.c", "daemon/core/diagnose/offload_rows.c",
           "console/client/response/status_replicas.c")),
     Rule(r"(?:indexed|replica|backend)->(?:verdict|partial)\b",
          "use verdict_of() or verdict_of_backend()", "replica->verdict",
-         ("daemon/replica/verdict.c",)),
+         ("lib/replica/verdict.c",)),
     Rule(rf"\bFAULT_(?:{BREAKING.upper().replace('.', '_')})\b",
          "use replica/verdict.h", "fault->class == FAULT_MODEL_FAILING",
          readers=VERDICT_READERS),

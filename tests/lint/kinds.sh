@@ -10,7 +10,7 @@ if [ -z "$names" ]; then
 	exit 1
 fi
 mapfile -t sources < <(tests/lint/files '*.c' '*.h' '*.def' | grep -Ev \
-    '^(tests/|daemon/config/backend_kind\.c|daemon/collect/(backend_)?driver)')
+    '^(tests/|lib/config/backend_kind\.c|lib/collect/(backend_)?driver)')
 if grep -En "(BACKEND_KIND|CONFIG_BACKEND)_(($names)\>|##)" "${sources[@]}" |
     grep -Ev '^[a-z/]*/(config\.def|program\.c):.*##'
 then

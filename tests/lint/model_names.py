@@ -13,6 +13,7 @@ import sys
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from glob import glob
 
 from banned import OUTSIDE, blank
 
@@ -20,27 +21,27 @@ FORMS = ("MODEL_ID_BYTES", "MODEL_NAME_BYTES", "MODEL_BRIEF_BYTES")
 # The public headers cannot use those constants.
 COLUMNS = """alias.name gpu_process.model latency.model model.name offload.model
     queue.model request.alias request.model response_time.model route.model
-    traffic.model transfer.model""".split()
+    traffic.model transfer.model embedding.model fingerprint.model""".split()
 # This column is only shown, and has the start of a name.
 OTHER_COLUMNS = ["node.model"]
 # These files define the rules of spelling, or treat all text alike.
-EXEMPT = ("daemon/replica/model_name.", "daemon/replica/name.", "lib/",
-          "shm/", "daemon/rules/entry.c")
+EXEMPT = ("lib/replica/model_name.", "lib/replica/name.",
+          *glob("lib/*.[ch]"), "shm/", "lib/rules/entry.c")
 # These functions take the names of other objects too, or compare a prefix.
 MIXED = """
     console/ctl/wait.c:perform_names
     console/ui/data/fetch.c:add_part
     console/ui/input/complete.c:offer_word
     console/ui/state/ui.c:show_object_screen
-    daemon/api/aliases.c:format_key
+    daemon/core/api/aliases.c:format_key
     daemon/core/faults/culprits.c:find_watch
     daemon/core/faults/faults_detect.c:faults_find_object
     daemon/core/faults/findings.c:is_at
     daemon/router/catalog/alias_table.c:add_backend
-    daemon/schedule/routes.c:omits_default_tag""".split()
+    lib/schedule/routes.c:omits_default_tag""".split()
 # These arrays hold a path in a model store or a word that is only printed, or
 # are in a layer that cannot include replica/model_name.h.
-OTHER_ARRAYS = ("console/ctl/report.c", "daemon/backend/manifests.c",
+OTHER_ARRAYS = ("console/ctl/report.c", "lib/backend/manifests.c",
                 "daemon/core/sample/scrub.h", "text/stored/typed_values.h")
 COMPARISONS = ("strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll",
                "memcmp")

@@ -9,8 +9,8 @@ fail() {
 # look_at MODULE: select the module to check.
 look_at() {
 	room=$1
-	library=$DROVER_BUILD/daemon/$room/libdrover-$room.a
-	sources=daemon/$room
+	library=$DROVER_BUILD/lib/$room/libdrover-$room.a
+	sources=lib/$room
 	[ -f "$library" ] || fail "no $library"
 }
 

@@ -3,7 +3,7 @@
 # starting a server and creating its own sockets.
 set -u
 mapfile -t sources < <(tests/lint/files 'daemon/effector/*.c' \
-    'daemon/backend/*.c' |
+    'lib/effector/*.c' 'lib/backend/*.c' |
     grep -Ev '/(server_task|runner|spread_tunnel|socket)\.c$')
 if grep -En '\<(identity_(assume|borrow)|set(e|re|res|fs)?[ug]id)\([^)]' \
     "${sources[@]}"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Check that every header compiles alone and has an include guard, that no layer
-# or module includes a higher one, and that struct tags are unique.
+# or module includes a higher one, that programs share code only through
+# libraries, and that struct tags are unique.
 set -u
 failures=0
 : "${CC:=cc}"
@@ -17,21 +18,26 @@ breach()
 floor_of()
 {
 	case $1 in
+	lib/config/*|lib/rules/*|lib/detect/*|lib/tls/*|store/*)
+			floor=2 ;;
+	lib/http/*|lib/schedule/*|lib/backend/*|lib/errors/*)
+			floor=2 ;;
+	lib/net/*|lib/replica/*|lib/serverlog/*)
+			floor=2 ;;
+	lib/collect/*|lib/process/*|lib/protocol/*)
+			floor=3 ;;
+	lib/checkup/*|lib/cluster/*|lib/raft/*|lib/translate/*)
+			floor=4 ;;
+	lib/api/*|lib/capture/*|lib/effector/*|lib/intercept/*)
+			floor=4 ;;
+	lib/join/*|lib/plan/*|lib/webhook/*)
+			floor=4 ;;
+	lib/*/*)	floor=9 ;;
 	include/*|lib/*)
 			floor=0 ;;
 	shm/*|text/*)	floor=1 ;;
-	daemon/config/*|daemon/rules/*|daemon/detect/*|daemon/tls/*|store/*)
-			floor=2 ;;
-	daemon/http/*|daemon/jwt/*|daemon/schedule/*|daemon/backend/*)
-			floor=2 ;;
-	daemon/errors/*|daemon/net/*|daemon/replica/*|daemon/serverlog/*)
-			floor=2 ;;
-	daemon/collect/*|daemon/process/*|daemon/api/*|daemon/capacity/*)
-			floor=3 ;;
-	daemon/protocol/*)
-			floor=3 ;;
 	daemon/*|console/*)
-			floor=4 ;;
+			floor=5 ;;
 	*)		floor=9 ;;
 	esac
 }
@@ -40,9 +46,9 @@ floor_of()
 # directory rank above all its modules.  Modules that are joined by commas have the same
 # rank, and must not include each other.
 modules="\
-daemon/core publish replicas sample state serving faults heal optimize \
-notify cluster
-daemon/router translate catalog auth engine upstream \
+daemon/core capacity api plan publish replicas sample state serving faults \
+heal optimize notify cluster
+daemon/router jwt catalog auth engine upstream \
 proxy,cache,batch,transfer handlers report
 console/ui draw data status state view input"
 
@@ -74,12 +80,43 @@ is_private()
 {
 	[[ $1 != tests/* ]] || return 1
 	case $2 in
-	daemon/schedule/*)
-		[[ $1 != daemon/schedule/* && $1 != daemon/router/* &&
-		    $1 != daemon/protocol/* ]] ;;
-	daemon/detect/predict/learned/*)
+	lib/schedule/*)
+		[[ $1 != lib/schedule/* && $1 != daemon/router/* &&
+		    $1 != lib/protocol/* && $1 != lib/translate/* ]] ;;
+	lib/detect/predict/learned/*)
 		[[ ${1%/*} != "${2%/*}" && ${2##*/} != predictor.h ]] ;;
 	*)	false ;;
+	esac
+}
+
+# Set $unit to the program or library that a file belongs to.
+unit_of()
+{
+	local below=${1#*/}
+
+	case $1 in
+	daemon/*/*|lib/*/*)	unit=${1%%/*}/${below%%/*} ;;
+	*)			unit=${1%%/*} ;;
+	esac
+}
+
+# Note that the first file includes the second, which must not belong to another
+# program.  The manual is generated from the programs' tables.
+declare -A users
+note_use()
+{
+	local user
+
+	[[ $1 != tests/* && ($1 != man/* || $2 != *.def) ]] || return 0
+	unit_of "$1"
+	user=$unit
+	unit_of "$2"
+	case $unit in
+	"$user")	;;
+	daemon/*)	breach "$1: includes $2 of another program" ;;
+	console)	[ "$user" = man ] ||
+			    breach "$1: includes $2 of another program" ;;
+	*)		users[$unit]+=" $user" ;;
 	esac
 }
 
@@ -93,7 +130,7 @@ done <"$scratch/unguarded"
 tests/lint/files '*.h' | xargs -n 16 -P "$(nproc)" "$CC" -std=c11 \
     -D_GNU_SOURCE -DDROVER_OWN_SOURCE -I. -Iinclude -Idaemon -Ishm -Itests \
     -Iconsole/ui -Iconsole/ctl -Iconsole/client/request \
-    -Iconsole/stat -Itext \
+    -Iconsole/stat -Itext -iquote lib \
     -I/usr/share/include/llhttp -I"$DROVER_BUILD/generated" \
     $(pkg-config --cflags ncursesw libuv yaml-0.1 jansson cunit) \
     -fsyntax-only -x c >"$scratch/alone" 2>&1 ||
@@ -101,7 +138,7 @@ tests/lint/files '*.h' | xargs -n 16 -P "$(nproc)" "$CC" -std=c11 \
 $(grep -E 'error|from' "$scratch/alone" | head -n 20)"
 
 while IFS=: read -r file _ included; do
-	for base in . daemon console/ui "${file%/*}"; do
+	for base in . lib daemon console/ui "${file%/*}"; do
 		target=$base/$included
 		[ -f "$target" ] || continue
 		[[ $target != *..* ]] || target=$(realpath --relative-to=. "$target")
@@ -115,10 +152,26 @@ while IFS=: read -r file _ included; do
 		    breach "$file: includes $target, which is private"
 		! is_higher_module "$file" "$target" ||
 		    breach "$file: includes $target from a non-lower module"
+		note_use "$file" "$target"
 		break
 	done
 done < <(tests/lint/files '*.c' '*.h' | xargs grep -no '^#include "[^"]*"' |
     sed 's/#include "\(.*\)"/\1/')
+
+for folder in daemon/*; do
+	grep -rqs --include=CMakeLists.txt '^add_executable' "$folder" ||
+	    breach "$folder: is not a program"
+done
+for folder in lib/*/; do
+	count=$(tr ' ' '\n' <<<"${users[${folder%/}]-}" | sort -u |
+	    grep -cvx -e '' -e man)
+	[ "$count" -ge 2 ] ||
+	    breach "$folder: is not shared; move it into its user"
+done
+# Includes omit "lib/" and "daemon/", so a name must not exist in both.
+while read -r file; do
+	[ ! -e "daemon/${file#lib/}" ] || breach "$file: is also in daemon"
+done < <(tests/lint/files 'lib/*.h' 'lib/*.def')
 
 while read -r tag; do
 	breach "struct $tag is defined more than once"
@@ -126,8 +179,8 @@ done < <(tests/lint/files '*.c' '*.h' | grep -v '^tests/' |
     xargs grep -ohE 'struct [a-z0-9_]+ \{' | sort | uniq -d | cut -d' ' -f2)
 
 while read -r file; do
-	breach "$file: uses a member of struct raft; see daemon/raft/engine.h"
-done < <(tests/lint/files 'daemon/raft/*.[ch]' | grep -v /engine.c |
+	breach "$file: uses a member of struct raft; see lib/raft/engine.h"
+done < <(tests/lint/files 'lib/raft/*.[ch]' | grep -v /engine.c |
     xargs grep -lP '\braft(->|\.(?!(h|md)\b))\w')
 echo "$failures violations"
 [ $failures -eq 0 ]

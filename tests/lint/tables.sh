@@ -1,7 +1,7 @@
 #!/bin/bash
 # Check that every table is included by some code, and that every configuration
-# parameter is either read outside the config module or marked as IDLE.  Also
-# check that every critical event and state is listed in alarms.def.
+# parameter is read outside the config module.  Also check that every
+# critical event and state is listed in alarms.def.
 set -u
 failures=0
 parameters=0
@@ -18,7 +18,7 @@ while read -r table; do
 	    breach "$table: no code includes it"
 done < <(tests/lint/files '*.def')
 
-alarms=daemon/detect/alarms.def
+alarms=lib/detect/alarms.def
 events=$(tr -d ' \n' <include/drover/tables/events.def |
     grep -oP 'EVENT\(\K\w+(?=,"[^"]*",CRITICAL)') ||
     breach "events.def: found no critical events"
@@ -31,14 +31,8 @@ while read -r line; do
 done < <(grep -rnE --exclude-dir=notify \
     '(return| =|[?:,]|^)\s+DROVER_SEVERITY_CRITICAL' console/ui daemon/core)
 
-mapfile -t idle < <(sed -n 's/^IDLE(\([a-z_.]*\), \([a-z_]*\))$/\1 \2/p' \
-    include/drover/tables/config*.def)
 mapfile -t readers < <(printf '%s\n' "${sources[@]}" |
-    grep '^daemon/.*\.[ch]$' | grep -v '^daemon/config/')
-is_idle()
-{
-	printf '%s\n' "${idle[@]}" | grep -qxF "$1"
-}
+    grep -E '^(daemon|lib/[a-z]+)/.*\.[ch]$' | grep -v '^lib/config/')
 while read -r kind section name; do
 	parameters=$((parameters + 1))
 	if [ "$kind" = LIST_PARAMETER ]; then
@@ -48,12 +42,8 @@ while read -r kind section name; do
 	else
 		pattern="$section\.$name\(_ms\|_bytes\)\?\>"
 	fi
-	if grep -q "$pattern" "${readers[@]}"; then
-		is_idle "$section $name" &&
-		    breach "config.def: $section.$name is used, but marked IDLE"
-	elif ! is_idle "$section $name"; then
-		breach "config.def: no code reads $section.$name"
-	fi
+	grep -q "$pattern" "${readers[@]}" ||
+	    breach "config.def: no code reads $section.$name"
 done < <(sed -n \
     's/^\(LIST_\)*PARAMETER(\([a-z_.]*\), \([a-z_]*\),.*/\1PARAMETER \2 \3/p' \
     include/drover/tables/config*.def)

@@ -77,7 +77,7 @@ def has_new_code(release: str, old: str, new: str) -> bool:
 def changed_since(release: str) -> str:
     """Return the names of the files with new code, one on each line."""
     changes = output_of("git", "diff", "--name-status", "--diff-filter=d",
-                        "-M20%", release, "--").splitlines()
+                        "-M20%", "-l0", release, "--").splitlines()
     return "".join(
         names[-1] + "\n"
         for status, *names in (line.split("\t") for line in changes)

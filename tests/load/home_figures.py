@@ -113,7 +113,7 @@ def check_counters(name: str, row: Row, entries: list[Row],
             unknown += row.get("unmetered", 0)
         elif counter != "requests":
             unknown += row.get("unknown_results", 0)
-        judge(f"{name}, {counter}", row.get(counter, 0),
+        judge(f"{name}, {counter}", row.get(counter) or 0,
               sum(map(count, entries)),
               sum_largest(map(count, entries), unknown),
               counts_cancelled(counter, entries))
@@ -251,7 +251,7 @@ def main() -> None:
     check_list(rows, entries)
     # The list has the server's counts for cancelled requests too.
     judge("usage against the list, output_tokens",
-          read("usage-none")["total"]["output_tokens"],
+          read("usage-none")["total"]["output_tokens"] or 0,
           sum(row["tokens"] or 0 for row in rows))
 
 

@@ -56,6 +56,12 @@ class Server(openai.Server):
             f"<{message.get('role')}>{message.get('content')}<end>"
             for message in messages) + f"<assistant>{start}"})
 
+    def format_logprobs(self, positions):
+        return {"content": [
+            {"top_logprobs": [{"token": token, "logprob": logprob}
+                              for token, logprob in position.items()]}
+            for position in positions]}
+
     def streams_usage(self, request):
         return "chat" not in request.route or super().streams_usage(request)
 

@@ -62,6 +62,7 @@ class Server(base.Server):
         "tokens": None,         # the model stops after so many tokens
         "limit": 0,             # the token limit of a request that has none
         "text": " w{}",         # each token; {} is its number
+        "logprob": -4.0,        # of the second-best token
         "thinking": 0,          # number of reasoning tokens
         "token_time": 0,        # seconds for each token
         "tools": False,         # the model calls the first tool
@@ -180,8 +181,14 @@ class Server(base.Server):
             "name": tool["function"]["name"], "arguments": arguments}}
             for tool in tools[:1]]
 
+    def format_logprobs(self, positions):
+        return {"top_logprobs": positions}
+
     def send_completion(self, request, job, head, tokens):
-        fields = {}
+        fields, tokens = {}, list(tokens)
+        if "chat" not in request.route and request.body.get("logprobs"):
+            fields["logprobs"] = self.format_logprobs([
+                {text: -0.1, "?": self.settings.logprob} for _, text in tokens])
         for field, text in tokens:
             fields[field] = fields.get(field, "") + text
         if calls := self.tool_calls(request, '{"input":"x"}'):

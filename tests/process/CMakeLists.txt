@@ -23,7 +23,7 @@ set(label_root avahi capture-scope full-disk systemd-test-packages
 	discovery reach systemd-intercept systemd-intercept-access
 	systemd-intercept-errors systemd-direct systemd-server-log
 	systemd-intercept-failover systemd-intercept-restart systemd-mixed
-	systemd-capture systemd-remembered
+	systemd-capture systemd-remembered router-strangers
 	capture-counts capture-differential capture-ledger)
 set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	systemd-notes
@@ -37,7 +37,8 @@ set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	demo-trained trained-real trained-resume-real vllm-real vllm-speech-real
 	systemd-campaign systemd-operations systemd-podman systemd-tuning
 	router-litellm router-usage-mixed router-overload
-	chaos-network downgraded-voter systemd-guide systemd-install
+	chaos-network older-cluster systemd-guide systemd-install
+	systemd-upgrade-alone
 	reproducible-build router-campaign router-size
 	systemd-offer-real systemd-upstream systemd-reload-plans
 	demo-change demo-machine demo-offgpu systemd-restore systemd-restore-user
@@ -52,10 +53,10 @@ set(label_docker systemd-capture systemd-compose systemd-intercept-clients
 
 # Nightly tests that need a large download, a further build or hours.  They are
 # never in the sample that CI runs.
-set(label_heavy downgraded-voter hang-nightly healing-soak mishap-soak rack-soak
+set(label_heavy older-cluster hang-nightly healing-soak mishap-soak rack-soak
 	exhaustion hang-expired systemd-notes server-log-cancellations-real
 	reproducible-build router-litellm router-provider-schemas
-	capture-ledger
+	capture-ledger systemd-upgrade-alone
 	systemd-intercept-clients systemd-mixed-seeds systemd-mixed-soak
 	systemd-compose systemd-upstream)
 
@@ -143,41 +144,6 @@ function(add_process_test name script)
 		TIMEOUT ${timeout} ENVIRONMENT "${environment}")
 endfunction()
 
-# One release for each form of the protocol between nodes.  Add the last release
-# here when a change makes nodes treat their older peers differently.
-set(mixed_releases
-	3fbd3e9		# The oldest, which does not exchange usage records.
-	9b523067	# Its log entries have text in place of typed values.
-	2e6f2f28	# Its routers share the key of their core.
-	${DROVER_LAST_RELEASE})
-list(REMOVE_DUPLICATES mixed_releases)
-
-# released.sh upgrades the data of every release, and CI runs it for the last
-# one.  The other scripts test mixed clusters in depth.  A test of the last
-# release has no commit in its name, so that it keeps its line in tests/timings.
-function(add_upgrade_tests name script)
-	set(releases ${mixed_releases})
-	if(name STREQUAL released)
-		set(releases ${DROVER_RELEASES})
-	elseif(name STREQUAL released-router-key)
-		# It needs a release whose routers share the key of their core.
-		list(REMOVE_ITEM releases ${DROVER_LAST_RELEASE})
-	endif()
-	foreach(release ${releases})
-		if(name STREQUAL released AND release STREQUAL
-		    DROVER_LAST_RELEASE)
-			add_process_test(${name} ${script} ${release}
-				LABELS long)
-		elseif(release STREQUAL DROVER_LAST_RELEASE)
-			add_process_test(${name} ${script} ${release}
-				LABELS nightly)
-		else()
-			add_process_test(${name}-${release} ${script} ${release}
-				LABELS nightly heavy)
-		endif()
-	endforeach()
-endfunction()
-
 # add_hang_tests(NAME SCRIPT TRIALS [LABEL...])
 function(add_hang_tests name script trials)
 	foreach(server ollama old-ollama llama-server)
@@ -226,16 +192,29 @@ function(add_trial name script)
 	endif()
 endfunction()
 
+# Each saved state directory is a test.
+function(add_stored_tests name script)
+	file(GLOB archives CONFIGURE_DEPENDS
+		${CMAKE_SOURCE_DIR}/tests/states/*.tar.zst)
+	foreach(archive ${archives})
+		cmake_path(GET archive STEM state)
+		add_process_test(${name}-${state} ${script} ${archive})
+	endforeach()
+endfunction()
+
 foreach(script ${scripts})
 	cmake_path(GET script STEM name)
-	if(name MATCHES "^released")
-		add_upgrade_tests(${name} ${script})
+	if(name STREQUAL released)
+		add_process_test(${name} ${script} ${DROVER_LAST_RELEASE}
+			LABELS long)
+	elseif(name MATCHES "^released-")
+		add_process_test(${name} ${script} ${DROVER_LAST_RELEASE}
+			LABELS nightly)
 	elseif(name STREQUAL systemd-upgrade)
-		add_process_test(${name} ${script} ${DROVER_LAST_RELEASE} unit
+		add_process_test(${name} ${script} ${DROVER_LAST_RELEASE}
 			LABELS root)
-		# This is the last release that cannot find a server's owner.
-		add_process_test(${name}-9b523067 ${script} 9b523067 unlisted
-			LABELS nightly heavy)
+	elseif(name STREQUAL stored)
+		add_stored_tests(${name} ${script})
 	elseif(name STREQUAL runbook)
 		add_runbook_tests(${name} ${script})
 	elseif(script MATCHES "^trials/")

@@ -19,7 +19,7 @@ OPTIONS = dict(
     num_predict=9, num_keep=4, seed=1, top_k=0, top_p=1.5, min_p=0.1,
     typical_p=0.9, repeat_last_n=64, temperature=3, repeat_penalty=1.1,
     presence_penalty=3, frequency_penalty=-3, mirostat=1, mirostat_tau=5,
-    mirostat_eta=0.1, num_ctx=512, stop=list("abcdef"))
+    mirostat_eta=0.1, num_ctx=512, stop=list("abcd"))
 REQUESTS = [
     ("/api/chat", dict(messages=[HI], options=OPTIONS, think="high")),
     ("/api/chat", dict(messages=[HI], format="json", think=False)),

@@ -382,7 +382,7 @@ class ChangedTest(unittest.TestCase):
         return {test.name for test in changed.affected(self.tests, files)}
 
     def test_a_module_selects_its_own_tests_and_its_users(self):
-        names = self.affected("daemon/schedule/outlier.c")
+        names = self.affected("lib/schedule/outlier.c")
         self.assertLessEqual({"schedule-outlier", "router-forward",
                               "process-router-forward", "lint-style"}, names)
         self.assertFalse(names & {"segment-stress", "process-cluster-tls"})

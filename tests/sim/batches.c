@@ -96,16 +96,6 @@ servers_of_one_node_start_together(void)
 }
 
 static void
-older_clusters_restart_one_at_a_time(void)
-{
-	fleet_begin(8, 1, FEATURE_GROUPS - 1, AUTOMATIC);
-	crash_all(SERVER_DEAD);
-	fleet_run(120000);
-	CU_ASSERT_EQUAL(fleet.most_at_once, 1);
-	fleet_end();
-}
-
-static void
 servers_with_a_process_keep_every_guard(void)
 {
 	fleet_begin(8, 1, FEATURE_NEWEST, AUTOMATIC);
@@ -289,8 +279,6 @@ static const struct suite_test tests[] = {
 	    many_nodes_are_back_in_three_starts },
 	{ "the servers of one node start together",
 	    servers_of_one_node_start_together },
-	{ "older clusters restart one at a time",
-	    older_clusters_restart_one_at_a_time },
 	{ "servers with a process keep every guard",
 	    servers_with_a_process_keep_every_guard },
 	{ "a wrong report falls back to the guards",

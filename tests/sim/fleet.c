@@ -11,7 +11,7 @@
 #include "core/notify/notice.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "plan/precondition.h"
+#include "core/plan/precondition.h"
 #include "rules/fault_group.h"
 #include "rules/guard.h"
 #include "rules/kind.h"

@@ -1,6 +1,6 @@
 /*
  * Servers of the simulated cluster.  Each runs drover's consensus code
- * (daemon/raft) on a simulated host, with the rules as its state machine.
+ * (lib/raft) on a simulated host, with the rules as its state machine.
  * The model represents the state database.
  *
  * The result of each applied entry is compared with that of other servers at

@@ -24,7 +24,7 @@ add_library(replay-crowd STATIC crowd.c)
 target_link_libraries(replay-crowd PUBLIC replay-scene drover-schedule)
 drover_bench(replay-floor SOURCES floor.c LIBS replay-crowd)
 
-# Each rule of daemon/schedule/rules.def is needed by a test or a workload.
+# Each rule of lib/schedule/rules.def is needed by a test or a workload.
 foreach(kind tests workloads)
 	add_test(NAME schedule-rule-${kind} COMMAND python3 -B
 		${CMAKE_CURRENT_SOURCE_DIR}/rules.py ${kind})

@@ -128,9 +128,15 @@ is_listening() {
 proxy_is_settled() {
 	! gone "${pids[$proxy]}" || return 0
 	is_listening || return 1
-	[ "$proxy" != drover ] ||
-	    droverctl -d "$work/run" --json backends | jq -e \
-	    "[.. | objects | select(.state? == \"up\")] | length == $servers"
+	[ "$proxy" = drover ] || return 0
+	droverctl -d "$work/run" --json backends | jq -e \
+	    "[.. | objects | select(.state? == \"up\")] | length == $servers" ||
+	    return 1
+	# A stream is resumed only among servers that have been probed.
+	[ "$kind" = ollama ] ||
+	    droverstat -d "$work/run" -1 -j -t fingerprint | jq -e \
+	    ".tables.fingerprint | map(select(.probe != \"\")) |
+	    length == $servers"
 }
 
 # Print the CPU time of a proxy and its children, in milliseconds.

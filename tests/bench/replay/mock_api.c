@@ -362,10 +362,11 @@ mock_api_request(struct mock_connection *connection)
 	    "501 Not Implemented" : "404 Not Found");
 }
 
+/* drover compares the logprobs to verify that the weights are the same. */
 static void
 answer_canary(struct mock_connection *connection)
 {
-	char text[256];
+	char text[512];
 	struct buf body = { .text = text, .capacity = sizeof(text) };
 
 	if (is_ollama(connection->mock))
@@ -374,6 +375,9 @@ answer_canary(struct mock_connection *connection)
 		    CANARY_TOKENS);
 	else
 		print(&body, "{\"choices\":[{\"text\":\" 7,\",\"index\":0,"
+		    "\"logprobs\":{\"content\":[{\"token\":\" 7\","
+		    "\"logprob\":-0.1,\"top_logprobs\":[{\"token\":\" 7\","
+		    "\"logprob\":-0.1},{\"token\":\" 8\",\"logprob\":-3}]}]},"
 		    "\"finish_reason\":\"length\"}],\"usage\":{"
 		    "\"completion_tokens\":%d}}", CANARY_TOKENS);
 	respond(connection, "200 OK", &body);

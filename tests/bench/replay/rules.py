@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Show what each optional rule of daemon/schedule/rules.def achieves.
+"""Show what each optional rule of lib/schedule/rules.def achieves.
 
 rules.py effects [RULE...]  Print the largest loss and gain in each simulation
                             if a rule is switched off.  Join rules with commas
@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Dict, List, NamedTuple, Tuple
 
 SOURCE = Path(__file__).resolve().parents[3]
-SCHEDULE = SOURCE / "daemon/schedule"
+SCHEDULE = SOURCE / "lib/schedule"
 BUILD = Path(os.environ.get("DROVER_BUILD", SOURCE / "build/test"))
 BENCHMARKS = {
     "bench-replay-virtual": [os.environ.get("DROVER_TRACE", "--smoke")],

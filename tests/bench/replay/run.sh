@@ -65,7 +65,7 @@ done
 shift $((OPTIND - 1))
 $smoke || [ $# -gt 0 ] || usage
 [[ $repeats =~ ^[1-9][0-9]*$ && $jobs =~ ^[1-9][0-9]*$ ]] || usage
-require "$replay" droverd droverctl nginx haproxy jq python3 ip
+require "$replay" droverd droverctl droverstat nginx haproxy jq python3 ip
 work=$(mktemp -d)
 trap 'kill -HUP $(jobs -p) 2>/dev/null || true; wait; rm -rf "$work"' EXIT
 if $smoke; then

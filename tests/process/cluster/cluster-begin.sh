@@ -72,8 +72,11 @@ for round in $(seq 12); do
 	ctl n1 cluster init farm >"$work/init.out" 2>&1 &&
 	    ctl n1 cluster token >"$work/token.out" 2>"$work/token.err" ||
 	    fail "round $round: $(cat "$work/init.out" "$work/token.err")"
-	grep -q '^droverd join drover1\.' "$work/token.out" ||
+	grep -q '^drover1\.' "$work/token.out" ||
 	    fail "round $round: $(cat "$work/token.err")"
+	grep -q 'administer the whole cluster' "$work/token.err" &&
+	    grep -q -- --plain "$work/token.err" ||
+	    fail "the rights of the token are not stated"
 	end_asking "round $round" accounts '.tokens[].id'
 	[ "$round" -eq 12 ] || stop_node n1
 done

@@ -68,14 +68,14 @@ done
 await "n1 to refuse the old key of n2" refuses n1 "$work/n2.held"
 await "n2 to refuse the old key of n1" refuses n2 "$work/n1.held"
 
-# A non-member has its new key certified by a member.  The core first removes
+# A non-member has its new key certified by a member.  That also replaces
 # a router.pem that is not its own.
 cp "$(pem_of n3 router)" "$(pem_of n4 router)"
 keep_key n4
 run_node n3
 run_node n4
 await "n4 to replace its key" has_replaced n4
-grep -q 'removed cluster/router.pem' "$work/n4.log" ||
+! cmp -s "$(pem_of n3 router)" "$(pem_of n4 router)" ||
     fail "n4 has kept the router.pem of another node"
 await "n1 to refuse the old key of n4" refuses n1 "$work/n4.held"
 for node in n3 n4; do

@@ -73,10 +73,13 @@ start_load busy -c 8 -n 3000 -t 1000 -k 2 "${at_n1#*:}"
 await 'the load to be counted' has n1 usage '.total.requests > 4'
 kill -USR2 "$(pid_of_node n1)"
 wait "${load_pids[busy]}"
+await 'the replacement to leave no gap' has n1 usage .complete
 kill_core n1
 sent=$(jq .answered "$work/busy.json")
 await "$sent more requests" has n1 usage \
-    ".complete and .total.requests - .total.errors == $sent + 3"
+    ".total.requests - .total.errors == $sent + 3"
+await 'the crash to be reported as a gap' has n1 usage \
+    '.missing | length == 1 and (.[0].reason | test("may have lost"))'
 has n1 keys "[.usage[] | select(.key == \"ann\").tokens] | add ==
     3 * $tokens" || fail "droverctl keys lost tokens: $(ctl n1 keys)"
 
@@ -101,7 +104,14 @@ await 'n2 to accept one more request' output_has 200 send n2 mock
 await 'n1 to enforce the budget' output_has 429 send n1 other
 kill_node n2
 stop_node n1
+# A reboot clears the runtime directory.
+rm -r "$work/n1/run"
 run_node n1
+has_traffic() {
+	"$bin/droverstat" -d "$work/n1/run" -S router -j -t traffic |
+	    jq -e "any(.tables.traffic[]; .requests >= $sent)" >/dev/null
+}
+await 'the router to continue its counters' has_traffic
 await 'the budget after a restart' output_has 429 send n1 other
 await 'n2 to be reported as missing' has n1 'usage?by=node' \
     '(.complete | not) and .missing[0].node == "n2" and

@@ -204,6 +204,8 @@ await "europe to recover" answered_by asia/@europe $asia other
 
 # Kill europe with a request in flight.  Requests that need it are refused.
 begin_long
+# A running router could notice the death of droverd, and end its streams.
+signal_europe -STOP
 signal_europe -KILL
 must_be_cut
 refused $asia other 503 ||

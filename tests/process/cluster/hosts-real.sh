@@ -63,8 +63,11 @@ done
 echo "a member that reaches the host replaces one that does not"
 await "n1 to watch" host_is n1 '.router == "n1"'
 cut_link mac n1
+start stray generate n1
 await_within 90 "n2 to watch" host_is n1 '.router == "n2" and .state == "up"'
 await "n1 to route through n2" serves n1
+await "the end of a request that n1 had sent itself" \
+    grep -q '"done":true\|"error"' "$work/stray.log"
 restore_link mac n1
 await_within 90 "n1 to watch again" host_is n3 '.router == "n1"'
 

@@ -37,8 +37,24 @@ expect 75 "another droverd (process $droverd)" "$token"
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
 id=$(cat "$state/cluster/id")
-expect 64 'requires an invitation token'
+expect 64 'requires an invitation token' </dev/null
 expect 64 'invalid token' drover-ann-secret
+for option in '' --token-file=-; do
+	timeout 60 python3 - "$bin/droverd" join -f "$work/drover.conf" \
+	    -s "$state" ${option:+"$option"} <<-'END' ||
+	import os, pty, sys
+	pid, terminal = pty.fork()
+	pid or os.execv(sys.argv[1], sys.argv[1:])
+	def read_until(text, seen=b""):
+	    while text not in seen:
+	        seen += os.read(terminal, 999)
+	    return seen
+	read_until(b"token: ")
+	os.write(terminal, b"drover1.AAAA\n")
+	sys.exit(b"AAAA" in read_until(b"incomplete or corrupt"))
+	END
+	    fail "the terminal shows the token $option"
+done
 expect 64 'incomplete or corrupt' drover1.AAAA
 
 # If all addresses fail, each is listed with its reason.
@@ -69,7 +85,7 @@ openssl verify -CAfile "$state/cluster/ca.crt" "$state/cluster/node.pem" \
 
 # The node can rejoin the same cluster, which may have removed it, but cannot
 # join a different one.
-expect 0 '^n4 has joined the cluster prod' "$(cat "$work/token")"
+expect 0 '^n4 has joined the cluster prod' <"$work/token"
 expect 1 'already in cluster prod as n4' "$(cat "$work/busy.log")"
 
 # After leaving, the node is standalone.

@@ -20,8 +20,6 @@ change n1 new
 lead n1
 act_everywhere
 administer n1
-# Release 0.1.0 does not know this setting.
-succeed new n1 config set scrub.interval 8d -r "of this version"
 # A starting non-member gets its view of the cluster from the leader.
 change n4 old
 show_everywhere
@@ -30,7 +28,7 @@ show_everywhere
 lead n1
 act_everywhere
 administer n2
-await "n3 follows the settings that it knows" output_has \
+await "n3 follows the settings" output_has \
     "^3s${acts}ms" old ctl n3 config get backend.probe_timeout
 serve_everywhere
 no_trouble

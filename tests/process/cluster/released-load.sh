@@ -8,9 +8,6 @@
 . "$tests/lib/ledger-library.sh"
 . "$tests/lib/released-library.sh"
 
-grep -q '^VERB(USAGE,' "$released_source/include/drover/tables/verbs.def" ||
-    not_applicable "this release has no usage report"
-
 # install_programs NODE DIRECTORY: replace the programs that the node runs.
 install_programs() {
 	mkdir -p "$work/$1-bin"

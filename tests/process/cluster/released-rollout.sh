@@ -8,12 +8,6 @@
 . "$tests/lib/released-library.sh"
 time_scale 10
 
-if ! grep -q '^VERB(ROLLOUT,' \
-    "$released_source/include/drover/tables/verbs.def"; then
-	echo "NOT RUN: this release has no rollouts"
-	exit 0
-fi
-
 mkdir -m 0700 "$work/hooks"
 hook() {
 	printf '#!/bin/sh\n%s\n' "$2" >"$work/hooks/backend.$1"

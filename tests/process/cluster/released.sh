@@ -10,8 +10,8 @@
 # The read-only commands of the released droverctl.
 looks=(status nodes 'node n2' devices backends models route queues requests
     transfers processes events holds notes faults predictions accuracy plans
-    policy arms audit cluster 'cluster tokens' config settings accounts keys
-    version)
+    policy strategies audit cluster 'cluster tokens' config settings accounts
+    keys version)
 # fields NODE: print "VERB FIELD TYPE" for every field of their responses.
 fields() {
 	local verb
@@ -38,10 +38,8 @@ records() {
 		succeed old "$1" -j $verb
 		printf '["%s", %s]\n' $verb "$(<"$work/out")"
 	done >"$work/responses"
-	# "until" is computed anew for each response.  Later releases add fields
-	# to keys.
-	jq -cS '.[1][.[0]][] | del(.until, .tokens_per_day, .tokens_per_month,
-	    .hosted, .old_expires, .old_expires_ms)' "$work/responses"
+	# "until" is computed anew for each response.
+	jq -cS '.[1][.[0]][] | del(.until, .old_expires)' "$work/responses"
 	succeed old "$1" -j audit --limit 1000
 	jq -cS . "$work/out"
 }
@@ -104,8 +102,7 @@ for upgraded in $nodes; do
 	show_everywhere
 	serve_everywhere
 done
-newest=$(sed -n 's/^#define FEATURE_NEWEST\t*//p' \
-    "$DROVER_SOURCE/daemon/rules/cluster_state.h")
+newest=$(newest_level)
 await "the feature level rises" has n1 cluster/status \
     ".state.feature_level == $newest"
 act_everywhere

@@ -541,7 +541,7 @@ begin_key() {
 }
 
 begin_setting() {
-	local name=circuit_breaker.failure_threshold
+	local name=recovery.max_retries
 	share setting "config unset $name" "config set $name 2" \
 	    "config set $name 3"
 }

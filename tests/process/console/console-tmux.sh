@@ -93,6 +93,8 @@ keys ":dump $work/kept" Enter
 see 'saved to'
 grep -q ' \[Nodes\]' "$work/kept" ||
     fail "the dump does not contain the screen"
+keys ":dump $work/kept" Enter
+see 'File exists'
 
 # An unknown command is reported and has no effect.
 keys :frobnicate Enter

@@ -179,14 +179,14 @@ ends 0 "$ctl" accounts
 has '^ann  *viewer'
 no_match -q "${token##*-}" "$work/out" || fail "a secret is shown"
 ends 0 "$ctl" account revoke "$(echo "$token" | cut -d- -f2)"
-ends 0 "$ctl" config set collect.interval 300ms -r "slow disk"
+ends 0 "$ctl" config set checks.interval 30s -r "slow disk"
 ends 0 "$ctl" settings
-has 'collect.interval  300ms .*slow disk'
-ends 0 "$ctl" config get collect.interval
-has "^300ms  # set for all nodes by $me$"
-ends 0 "$ctl" config get collect
-has '^interval: 300ms  #'
-has '^gpu_timeout: '
+has 'checks.interval  30s .*slow disk'
+ends 0 "$ctl" config get checks.interval
+has "^30s  # cluster setting by $me$"
+ends 0 "$ctl" config get checks
+has '^interval: 30s  #'
+has '^timeout: '
 no_match -q probe "$work/out" ||
     fail "more than the requested section was printed"
 ends 4 "$ctl" config get collect.nothing
@@ -196,13 +196,16 @@ jq -e '.reply.number == 1000' "$work/out" >/dev/null ||
     fail "no successful reply"
 ends 4 bash -c 'echo "{" | "$0" api POST notes -' "$ctl"
 complains '4001 BAD_JSON'
-ends 4 "$ctl" config set collect.interval soon
+ends 4 "$ctl" config set checks.interval soon
 complains 'allowed'
+ends 3 "$ctl" config set router.queue_time 2s
+complains 'set it in the configuration file'
 ends 4 "$ctl" config set router.max_body 1K
 complains 'allowed: listen, .*, confinement (4002 BAD_FIELD)$'
-ends 4 "$ctl" config set log.level "$(printf 'x%.0s' {1..200})"
-complains 'allowed: one of warning, info, debug (4002 BAD_FIELD)$'
-ends 0 "$ctl" config unset collect.interval
+ends 4 "$ctl" config set detection.anomaly_sensitivity \
+    "$(printf 'x%.0s' {1..200})"
+complains 'allowed: one of low, normal, high (4002 BAD_FIELD)$'
+ends 0 "$ctl" config unset checks.interval
 sample_each 250ms
 ends 0 "$ctl" config reload --confirm-within 1m
 has 'collect.interval: 200ms -> 250ms'

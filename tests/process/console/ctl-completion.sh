@@ -34,7 +34,7 @@ offers 'model models' droverctl -d nodes mod
 offers 'operator' droverctl account put ann o
 offers 'maintenance' droverctl hold --kind m
 offers 'node.name' droverctl config get node.n
-offers 'collect.interval' droverctl config set collect.i
+offers 'checks.interval' droverctl config set checks.i
 offers '' droverctl config set node.n
 # Without a daemon, there are neither names nor errors.
 offers '' droverctl drain ''

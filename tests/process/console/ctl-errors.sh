@@ -172,10 +172,10 @@ complains 'invalid method'
 printf 'HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab' | raw api/v1/image
 echo old >"$work/image"
 chmod 600 "$work/image"
-ends 76 "$ctl" image "$work/image"
+ends 76 "$ctl" image --overwrite "$work/image"
 grep -qx old "$work/image" || fail "a partial download replaced the image"
 printf 'HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nabcd' | raw api/v1/image
-ends 0 "$ctl" image "$work/image"
+ends 0 "$ctl" image --overwrite "$work/image"
 [ "$(cat "$work/image")" = abcd ] || fail "the image has the wrong contents"
 [ "$(stat -c %a "$work/image")" = 600 ] || fail "the image lost its mode"
 ends 0 "$ctl" image -
@@ -184,7 +184,7 @@ ends 74 "$ctl" image "$work/nowhere/image"
 complains 'No such file'
 [ -z "$(find "$work" -name 'image.*')" ] || fail "a temporary file was left"
 answer api/v1/image 503 '{"reply":{"number":5003,"text":"t","detail":""}}'
-ends 5 "$ctl" image "$work/image"
+ends 5 "$ctl" image --overwrite "$work/image"
 [ "$(cat "$work/image")" = abcd ] || fail "a refusal was saved as the image"
 
 # A rollout that has halted fails, although its only plan has succeeded.

@@ -143,6 +143,9 @@ for graph in traffic latency node; do
 	file=$(sed -n "s/^!\[$graph\](\(.*\))/\1/p" draft.md)
 	grep -q PNG "$file" || fail "the $graph graph is missing"
 done
+echo mine >"$file"
+refuses 'use --overwrite' "$ctl" incident report "$id.incident"
+grep -qx mine "$file" || fail "a graph was replaced"
 
 head -c -2 anonymous >short
 refuses 'damaged or incomplete' "$bin/drover" short

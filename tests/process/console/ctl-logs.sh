@@ -57,10 +57,14 @@ logs() {
 	ctl "$node" logs "$@"
 }
 
-for node in n1 n2; do
-	[ "$(logs $node n1/named -l 3)" = "line 300
+[ "$(logs n1 n1/named -l 3)" = "line 300
 green � � end
-and no end" ] || fail "$node: $(logs $node n1/named -l 3)"
+and no end" ] || fail "wrong lines: $(logs n1 n1/named -l 3)"
+# Only root on the server's node gets the words that may be from a prompt.
+[ "$(logs n2 n1/named -l 3)" = "line 300
+[...] end
+and no end" ] || fail "wrong filtered lines: $(logs n2 n1/named -l 3)"
+for node in n1 n2; do
 	[ "$(logs $node n1/named | wc -l)" -eq 100 ] ||
 	    fail "$node: expected 100 lines"
 	[ "$(logs $node n1/named | head -n 1)" = 'line 203' ] ||
@@ -99,10 +103,10 @@ a new file" ] || fail "wrong output while following: $(cat "$work/file.log")"
 mv "$work/named" "$work/named.2"
 await "a message about the lost connection" \
     grep -q 'waiting for the log' "$work/file.log"
-echo "the server is back" >"$work/named.3"
+echo "the server has started" >"$work/named.3"
 mv "$work/named.3" "$work/named"
 await_within 10 "the output of the restarted server" \
-    grep -qx 'the server is back' "$work/file.log"
+    grep -qx 'the server has started' "$work/file.log"
 
 # When there are more lines than fit in a response, -f prints each line once,
 # and a plain request prints the newest.  The journal is replaced atomically
@@ -119,9 +123,9 @@ logs n2 n1/unit -l 1000 | tail -n 1 | grep -q '^long 600 ' ||
 # Polls are hidden unless they are requested, or a program reads the output.
 poll='INFO: 127.0.0.1:5000 - "GET /health HTTP/1.1" 200 OK'
 printf '%s\n' 'the last word' "$poll" "$poll" >>"$work/journal"
-[ "$(logs n2 n1/unit -l 1)" = 'the last word' ] || fail "a poll is shown"
-[ "$(logs n2 n1/unit -l 1 --polls)" = "$poll" ] || fail "--polls hides a poll"
-[ "$(logs n2 n1/unit -l 1 -j | jq -r '.lines[]')" = "$poll" ] ||
+[ "$(logs n1 n1/unit -l 1)" = 'the last word' ] || fail "a poll is shown"
+[ "$(logs n1 n1/unit -l 1 --polls)" = "$poll" ] || fail "--polls hides a poll"
+[ "$(logs n1 n1/unit -l 1 -j | jq -r '.lines[]')" = "$poll" ] ||
     fail "the JSON output lacks a poll"
 
 # refused NODE NAME NUMBER

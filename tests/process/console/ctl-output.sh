@@ -8,14 +8,16 @@ run_node n1
 await "n1 to start" has n1 cluster/status '.state.nodes == 1'
 mkfifo "$work/fifo"
 ln -s file "$work/link"
-for verb in image 'backup --overwrite'; do
-	read -ra words <<<"$verb"
+for verb in image backup; do
 	: >"$work/file"
-	ctl n1 "${words[@]}" "$work/link" >"$work/out"
+	! ctl n1 $verb "$work/link" >"$work/out" 2>&1 &&
+	    grep -q 'use --overwrite' "$work/out" && [ ! -s "$work/file" ] ||
+	    fail "$verb replaced a file: $(cat "$work/out")"
+	ctl n1 $verb --overwrite "$work/link" >"$work/out"
 	[ -L "$work/link" ] && [ -s "$work/file" ] ||
 	    fail "$verb replaced a symbolic link"
 	start reader cp "$work/fifo" "$work/copy"
-	ctl n1 "${words[@]}" "$work/fifo" >"$work/out"
+	ctl n1 $verb "$work/fifo" >"$work/out"
 	[ -p "$work/fifo" ] || fail "$verb replaced a FIFO"
 	wait "$last"
 	cmp -n 8 "$work/copy" "$work/file" || fail "$verb wrote other data"

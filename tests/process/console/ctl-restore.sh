@@ -1,6 +1,7 @@
 #!/bin/bash
-# A restore lists the credentials that it brings back, is refused on a node that
-# has not left its cluster, and works under a new node name.
+# A restore keeps revocations, lists other credentials that it brings back, is
+# refused on a node that has not left its cluster, and works under a new name.
+# A backup says so if it lacks the usage counters.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
@@ -15,21 +16,23 @@ restore() {
 	    "$work/$1/state" >"$work/out" 2>&1
 }
 
-expect_revived() {
+# expect MEMBER WORDS: the restore's JSON lists these names.
+expect() {
 	local listed
-	listed=$(jq -r '[.credentials[] | .kind + ":" + (.account // .name)] |
-	    join(" ")' "$work/out")
-	[ "$listed" = "$1" ] || fail "the restore lists \"$listed\", not \"$1\""
+	listed=$(jq -r "[.$1[] | .name? // .] | sort | join(\" \")" "$work/out")
+	[ "$listed" = "$(xargs -n1 <<<"$2" | LC_ALL=C sort | xargs)" ] ||
+	    fail "$1 lists \"$listed\", not \"$2\""
 }
 
 configure n1
 run_node n1
 await "n1 to start" has n1 cluster/status '.state.feature_level >= 19'
-for name in kept revoked rotated; do
-	run n1 key put $name
+for name in kept revoked rotated expired; do
+	run n1 key put $name --manage
 done
 run n1 account put alice admin
 run n1 account put bob admin
+run n1 account put carol admin
 run n1 -j account token alice --expires 1h
 token=$(jq -r .id "$work/out")
 run n1 backup "$work/backup"
@@ -37,9 +40,31 @@ run n1 key revoke revoked
 run n1 key rotate rotated
 run n1 account revoke "$token"
 run n1 account put bob viewer
+run n1 account remove carol
+run n1 key put expired --expires 1h --no-manage
+run n1 key put kept --daily-tokens 5
 stop_node n1
+secrets() {
+	python3 -c 'import json, sqlite3, sys
+print(json.dumps(sqlite3.connect(sys.argv[1]).execute("""SELECT name, hash,
+    manage, (expires_ms > 0) * (made_wall_ms + expires_ms - made_ms)
+    FROM key ORDER BY name""").fetchall()))' "$work/n1/state/state.db"
+}
+secrets >"$work/secrets"
 restore n1 -j || fail "$(cat "$work/out")"
-expect_revived 'key:revoked key:rotated account:bob token:alice'
+expect revocations "revoked rotated expired $token bob carol"
+expect credentials kept
+expect unreadable ''
+# An expiry is converted between two clocks, which are read one after the other.
+secrets | jq -e --argjson old "$(<"$work/secrets")" '[., $old] | transpose |
+    all(.[0][:3] == .[1][:3] and (.[0][3] - .[1][3] | fabs) < 1000)' ||
+    fail "the keys differ: $(secrets)"
+
+# The state that the first restore set aside still knows the revocations.
+echo damaged >"$work/n1/state/state.db"
+restore n1 -j || fail "$(cat "$work/out")"
+expect revocations "revoked rotated expired $token bob carol"
+expect unreadable "$work/n1/state/state.db"
 
 # The default is droverd's configured directory.  Root would select the service.
 if [ ! -e /var/lib/drover ]; then
@@ -98,6 +123,8 @@ stop_node n1
 restore n2 || fail "$(cat "$work/out")"
 grep -q 'droverctl key revoke kept$' "$work/out" ||
     fail "a new machine lists no credentials: $(cat "$work/out")"
+[ -e "$work/n2/state/trusted-users" ] ||
+    fail "the first start would trust every server, as after an upgrade"
 configure n2
 run_node n2
 await "n2 to add itself" has n2 'audit?limit=100' \
@@ -109,4 +136,24 @@ run_node n3
 await "n3 to join the restored cluster" is_up n2 n3
 has n2 'audit?limit=1000' '.audit | all(.reply < 3000)' ||
     fail "entries were refused: $(ctl n2 audit)"
+run n2 -j cluster token
+invitation=$(jq -r .id "$work/out")
+run n2 backup --overwrite "$work/backup"
 await "n1 to be removed" ctl n2 cluster remove n1 -y
+run n2 cluster revoke "$invitation"
+stop_node n2
+install -d -m 700 "$work/n4/state"
+cp "$work"/n2/state/state.db* "$work/n4/state"
+restore n4 -j || fail "$(cat "$work/out")"
+expect revocations "n1 $invitation"
+
+rm "$work"/n4/state/usage.db*
+mkdir "$work/n4/state/usage.db"
+configure n4
+run_node n4
+await "n4 to start" has n4 keys '.keys | length == 3'
+status=0
+ctl n4 backup "$work/partial" >"$work/out" 2>&1 || status=$?
+[ $status = 2 ] && [ -s "$work/partial" ] &&
+    grep -q 'lacks the usage counters' "$work/out" ||
+    fail "a backup without counters exited with $status: $(cat "$work/out")"

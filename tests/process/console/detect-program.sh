@@ -59,7 +59,7 @@ dated() {
 sed '1s/^/\xef\xbb\xbf/; s/$/\r/' plain.csv | same "BOM and CRLF"
 tr '\n' '\r' <plain.csv | same "CR"
 tr ,. ';,' <plain.csv | same "semicolons and decimal commas"
-tr , '\t' <plain.csv | iconv -t UTF-16 | same "tabs in UTF-16"
+tr , '\t' <plain.csv | same "tabs"
 sed 's/[^,]*/" & "/g' plain.csv | same "quotes"
 sed -E 's/,1([0-9]{3}),/,"1,\1",/' plain.csv | same "thousands"
 sed -E '2,$s/,/000,/' plain.csv | same "milliseconds"
@@ -150,7 +150,9 @@ sed '400i time,load,free,used' plain.csv |
     refused 65 '-:400: a table with other'
 printf 'Linux 6.1 (n1) \t01/12/26 \t_x86_64_\t(2 CPU)\n' | refused 65 'sadf -d'
 echo '{"status":"success"}' | refused 65 'this is JSON'
-gzip <plain.csv | refused 65 'not a text'
+gzip <plain.csv | refused 65 'decompress'
+iconv -t UTF-16 <plain.csv | refused 65 '-:1: not UTF-8'
+sed '3s/$/ \xb0C/' plain.csv | refused 65 '-:3: not UTF-8'
 sed '9s/^[0-9]*/noon/' plain.csv | refused 65 '-:9: invalid timestamp "noon"'
 sed '9s/\./,/' plain.csv | refused 65 '-:9: row has 5 cells but the table has 4'
 sed '9s/,/,"/' plain.csv | refused 65 '-:9: unterminated quoted cell'

@@ -27,8 +27,10 @@ ends 0 "$stat" -i "$work/image" -j
 jq -S .tables "$work/out" | cmp - "$work/live"
 "$stat" -w - | "$stat" -j -i - | jq -S .tables | cmp - "$work/live"
 
-# Saving replaces an existing image atomically, and reports an unwritable path.
-ends 0 "$stat" -w "$work/image"
+# Saving replaces a file only if asked to, and reports an unwritable path.
+ends 1 "$stat" -w "$work/image"
+complains 'use --overwrite'
+ends 0 "$stat" --overwrite -w "$work/image"
 ends 1 "$stat" -w "$work/none/image"
 complains "$work/none/image\": No such file"
 [ -z "$(find "$work" -name '*.tmp')" ] || fail "a temporary file was left"

@@ -77,6 +77,7 @@ for server in $swap $vllm; do
 done
 mock_server ollama ollama 11434 llama
 mock_server proxy ollama 8080 llama
+proxy=$last
 mock_server second ollama 8000 mistral
 start proxied "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state-proxied"
@@ -84,3 +85,11 @@ await "the proxy to be recognized" grep -q '8080.*reverse proxy' \
     "$work/proxied.log"
 await "two Ollamas" has_names "koboldcpp up, lemonade up, lm-studio up, \
 ollama up, ollama-8000 up, vllm-9931 up"
+
+# An Ollama with the same version and models is recognized by its process.
+kill "$proxy"
+await "the proxy to exit" gone "$proxy"
+ln -s "$mock_program" "$work/ollama"
+start twin env OLLAMA_HOST=127.0.0.1:8080 python3 "$work/ollama" serve llama
+await "three Ollamas" has_names "koboldcpp up, lemonade up, lm-studio up, \
+ollama up, ollama-8000 up, ollama-8080 up, vllm-9931 up"

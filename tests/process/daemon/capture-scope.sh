@@ -141,7 +141,7 @@ refused 127.0.0.1 invalid
 # Confinement.
 read_port http://127.0.0.1:8080 8080
 reader=$(capture_readers)
-[ "$(grep -c '^denied ' "$work/core.log")" = 15 ] ||
+[ "$(grep -c '^denied ' "$work/core.log")" = 16 ] ||
     fail "the reader is not confined: $(grep ALLOWED "$work/core.log")"
 for line in "Uid:(\s$(id -u nobody)){4}" 'Groups:\s*' 'CapPrm:\s0+' \
     'NoNewPrivs:\s1'; do
@@ -180,6 +180,8 @@ on box ip address add 10.88.2.9/24 dev eth0
 send lan 10.88.2.9 8080 moved
 send lan 10.88.1.1 8080 kept
 saw kept
+[ "$(find "/proc/$reader/fd" -type l | wc -l)" -le 3 ] ||
+    fail "the reader keeps its old packet sockets"
 
 # A stopped reader delays no client, and learns of the packets that it has lost.
 kill -STOP "$reader"

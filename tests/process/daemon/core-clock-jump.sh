@@ -1,36 +1,64 @@
 #!/bin/bash
-# When the wall clock jumps back an hour, the core reports it and keeps sampling
-# every second.
+# When the wall clock jumps, the core reports it and keeps sampling.  The start
+# of everything that is still running moves with it, so that its age is kept.
 . "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+time_scale 10
 
-find_faketime
+server=$(free_port) doomed=$(free_port)
+start doomed "$tests/helpers/held-server" "$doomed" "$work/release"
+doomed_pid=$last
+start server "$tests/helpers/held-server" "$server" "$work/release"
+routers=yes configure n1 backends: \
+    "  - {name: up, kind: ollama, url: 'http://127.0.0.1:$server'}" \
+    "  - {name: down, kind: ollama, url: 'http://127.0.0.1:$doomed'}"
+printf '\0' >"$work/n1/clock"
+LD_PRELOAD=$DROVER_BUILD/tests/programs/libstep-clock.so \
+    STEP_CLOCK_FILE=$work/n1/clock run_node n1
 
-echo +0 >"$work/offset"
-mkdir "$work/run" "$work/state"
-start core env LD_PRELOAD="$preload" FAKETIME_NO_CACHE=1 \
-    FAKETIME_TIMESTAMP_FILE="$work/offset" DONT_FAKE_MONOTONIC=1 \
-    "$bin/drover-core" -r "$work/run" -s "$work/state"
-stat() {
-	"$bin/droverstat" -d "$work/run" "$@"
+generate() {
+	curl -fsN --noproxy '*' "$(router_of n1)/api/generate" \
+	    -d "{\"model\": \"tiny\", \"prompt\": \"$1\"}"
 }
-# The segment exists before the first sample, which is needed to detect a jump.
-has_sampled() {
-	stat -j | jq -e '.tables.node[0].sampled'
-}
-await "the core publishes" has_sampled
+await "both backends" has n1 backends '[.backends[].state] == ["up", "up"]'
+kill "$doomed_pid"
+await "the server to exit" gone "$doomed_pid"
+await "the router" generate hello
+start client generate hold
+ctl n1 hold n1 --for 1h -r test
 
-# Replace the file atomically, because it can be read at any time.
-echo -3600 >"$work/offset.new"
-mv "$work/offset.new" "$work/offset"
-await_within 10 "the clock jump is reported" \
-    grep -q 'clock.jump.*-3600' "$work/core.log"
-sampled() {
-	stat -j | jq -r '.tables.node[0].sampled'
+# Print the start of each thing in seconds.
+starts() {
+	"$bin/droverstat" -d "$work/n1/run" -j \
+	    -t fault,hold,process,request | jq -ec '.tables | [
+	    (.fault | map(select(.target == "n1/down"))[0].since),
+	    .hold[0].since,
+	    (.process[] | select(.name == "parent", .name == "core").started),
+	    (.request | map(select(.state == "running"))[0].started)] |
+	    select(length == 5 and all(. != null)) | map(. / 1e9 | round)'
 }
-before=$(sampled)
+await "a fault, a hold and a request" starts
+before=$(starts)
+# moved SECONDS
 moved() {
-	[ "$(sampled)" != "$before" ]
+	starts | jq -e --argjson before "$before" \
+	    "[., \$before] | transpose | all(.[0] - .[1] - $1 | fabs < 3)"
 }
-await_within 15 "sampling continues" moved
-[ "$(grep -c clock.jump "$work/core.log")" -eq 1 ] ||
+api_start_ms() {
+	ask n1 faults | jq '.faults |
+	    map(select(.target == "n1/down"))[0].first_wall_ms'
+}
+first_ms=$(api_start_ms)
+
+# The offset is in units of ten minutes; see step-clock.c.
+printf '\372' 1<>"$work/n1/clock"
+await "the clock jump is reported" grep -q 'clock.jump.*-3600' "$work/n1.log"
+await "the starts to move back" moved -3600
+[ "$(grep -c clock.jump "$work/n1.log")" -eq 1 ] ||
     fail "the event was not reported exactly once"
+
+printf '\1' 1<>"$work/n1/clock"
+await "sampling continues" grep -q 'clock.jump.*+4200' "$work/n1.log"
+await "the starts to move ahead" moved 600
+[ $((($(api_start_ms) - first_ms + 3000) / 6000)) -eq 100 ] ||
+    fail "the API has another start: $(ask n1 faults)"

@@ -132,20 +132,23 @@ kill -HUP "$droverd"
 await "the change applies after an explicit reload" in_force 350ms
 
 # A cluster-wide setting overrides the file and survives a restart.
-[ "$(number PUT config/collect.interval '{"value":"soon"}')" = 4002 ] ||
+timeout_is() {
+	output_has "^$1 " "$bin/droverctl" -d "$work/run" config get checks.timeout
+}
+[ "$(number PUT config/checks.timeout '{"value":"soon"}')" = 4002 ] ||
     fail "an invalid value was not refused"
 [ "$(number PUT config/node.name '{"value":"x"}')" = 3018 ] ||
     fail "a setting that needs a restart was not refused"
-act PUT config/collect.interval '{"value":"400ms","reason":"slow disks"}' |
+act PUT config/checks.timeout '{"value":"40s","reason":"slow disks"}' |
     jq -e '.reply.number == 1000' >/dev/null || fail "cannot set the parameter"
-await "the setting is in effect" in_force 400ms
+await "the setting is in effect" timeout_is 40s
 kill -TERM "$droverd"
 await "droverd exits" gone "$droverd"
 launch
-await "the setting is kept" in_force 400ms
-[ "$(number DELETE config/collect.interval)" = 1000 ] ||
+await "the setting is kept" timeout_is 40s
+[ "$(number DELETE config/checks.timeout)" = 1000 ] ||
     fail "cannot unset the parameter"
-await "the file's value applies again" in_force 350ms
+await "the default applies again" timeout_is 30s
 
 # Applying a change takes less than 10 ms.  apply_us is wall-clock time, and
 # preemption can only add to it, so the best of several reloads counts.

@@ -146,6 +146,11 @@ await_client 11604
 serve narrowed 11604
 await 'the lost client' has_fault clients.refused '.severity == "major" and
     .device == "10.9.0.2" and (.advice | test("--host 0.0.0.0.*anyone"))'
+metrics() {
+	curl -sS --noproxy '*' 127.0.0.1:11435/metrics
+}
+await 'the fault in the metrics' output_has 'clients\.refused' metrics
+output_lacks '10\.9\.0\.2' metrics || fail 'anyone can see the address'
 request 203.0.113.7 11601
 await 'the stranger' has_fault backend.exposed '(.text | test("113.7"))'
 { ctl -j faults; ctl -j faults --closed; } >"$work/faults.log"

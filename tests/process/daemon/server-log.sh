@@ -114,6 +114,7 @@ printf 'slot x: id  0 | task 7 | %s\n' 'processing task, is_child = 0' \
     'cached n_tokens = 0, ' 'cached n_tokens = 500, ' >>"$work/ollama.log"
 await 'a running request' shows request_progress \
     'map([.prompt_read, .context]) == [[25, 4096]]'
+await 'its count' shows bypass 'map(.running) == [1]'
 await 'its progress on the first screen' output_has 'read 25%' \
     "$bin/drover" --once
 echo 'slot x: id  0 | task 7 | n_gen = 100, tg = 62.00 t/s' >>"$work/ollama.log"

@@ -97,7 +97,8 @@ done
 
 pod kill ollama >/dev/null
 await "the exit status" backend_has \
-    '.message == "container ollama has exited with status 137"'
+    '.message == "container ollama has exited with status 137" and
+    .owner_state == "stopped"'
 touch "$work/shared/broken"
 approve backend.crash
 await "the restart to fail" eval '"$ctl" -j plan "$(newest)" |

@@ -57,10 +57,8 @@ request
 await 'the mark after a reboot' is_marked yes
 output_has "^$fault  *tiny.* is intended" ctl fault thresholds ||
     fail 'the mark is not listed'
-output_has '^FAULT  *bar ' ctl fault thresholds ||
-    fail 'the heading for scripts has changed'
-output_has '^FAULT .*  threshold or mark$' \
-    on_terminal 'droverctl fault thresholds' || fail 'the heading is obscure'
+output_has '^FAULT  *threshold or mark ' ctl fault thresholds ||
+    fail 'the heading is obscure'
 ctl doctor >"$work/doctor" || true
 grep -q '^note: models: tiny.* 20 % .*marked as intended' "$work/doctor" ||
     fail "the doctor has no note: $(cat "$work/doctor")"

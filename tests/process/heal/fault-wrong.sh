@@ -31,8 +31,8 @@ output_has "^fault/$fault: backend.crash of n1/gone only after [0-9]* s$" \
     fail 'the preview shows no threshold'
 ctl n1 fault wrong "$fault" -r 'it sleeps at night' >/dev/null
 output_has "^$fault  *backend.crash of n1/gone only after .* it sleeps at" \
-    ctl n1 fault bars ||
-    fail "the raised threshold is not shown: $(ctl n1 fault bars)"
+    ctl n1 fault thresholds ||
+    fail "the raised threshold is not shown: $(ctl n1 fault thresholds)"
 output_has 'fault.wrong' ctl n1 audit ||
     fail 'the action is not in the audit log'
 await_within 30 'the fault to end' stands 0
@@ -41,6 +41,6 @@ output_has "^fault/$fault: backend.crash .* -> none$" \
     ctl n1 fault right "$fault" --preview ||
     fail 'the preview keeps the threshold'
 ctl n1 fault right "$fault" >/dev/null
-output_has 'no faults have been marked' ctl n1 fault bars ||
+output_has 'no faults have been marked' ctl n1 fault thresholds ||
     fail 'the threshold was not reset'
 await 'the fault to be back' stands 1

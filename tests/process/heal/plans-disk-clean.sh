@@ -63,6 +63,10 @@ head -c 1800000 /dev/zero >>"$work/models/other"
 await "a plan for the store" json_is "$cleans | length == 1" plans
 id=$(ctl -j plans | jq "$cleans | .[0].id")
 json_is "any(.faults[]; .plan == $id)" faults || fail "$(ctl -j faults)"
+# A plan is replaced when its list of files changes.
+touch -d '4 days ago' "$unused"
+await "a new plan" json_is "$cleans | length == 1 and .[0].id != $id" plans
+id=$(ctl -j plans | jq "$cleans | .[0].id")
 await "the plan to name the file" output_has "^impact: removes $files" \
     ctl plan "$id"
 await "the preview to name the file" output_has "^impact: removes $files" \

@@ -94,9 +94,9 @@ await "the plan has succeeded" \
 fault backend.crash '.state == "resolved"' || fail "$("$ctl" faults)"
 # The backend is briefly silent whenever a probe is late.
 await "the backend is up" backend_is up
-"$ctl" -j arms | jq -e '.arms[] | select(.strategy == "backend.restart" and
+"$ctl" -j strategies | jq -e '.arms[] | select(.strategy == "backend.restart" and
     .class == "backend.crash") | .tried == 1 and .helped == 1' >/dev/null ||
-    fail "the statistics were not updated: $("$ctl" arms)"
+    fail "the statistics were not updated: $("$ctl" strategies)"
 [ "$(grep -c '"what":"start"' "$work/ledger")" -eq 1 ] ||
     fail "the step did not run exactly once: $(cat "$work/ledger")"
 await "the plan is in the segment" \

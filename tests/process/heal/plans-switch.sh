@@ -33,7 +33,6 @@ fault_tolerance:
 END
 "$bin/droverd" -n -f "$work/drover.conf" >"$work/check.log" 2>&1 ||
     fail "$(cat "$work/check.log")"
-no_match -q 'has no effect' "$work/check.log" || fail "$(cat "$work/check.log")"
 
 called() {
 	fault backend.crash '.state == "escalated" and

@@ -72,8 +72,8 @@ kill -CONT "$effector"
 await "the fault to clear" fault backend.stuck '.state == "cleared"'
 await_within 30 "the advice to be dropped" fault backend.stuck \
     '.text | startswith("the backend was hung")'
-"$ctl" -j arms | jq -e 'all(.arms[]; .strategy != "backend.restart" or
-    .tried == 0)' >/dev/null || fail "$("$ctl" arms)"
+"$ctl" -j strategies | jq -e 'all(.arms[]; .strategy != "backend.restart" or
+    .tried == 0)' >/dev/null || fail "$("$ctl" strategies)"
 finish
 [ ! -s "$work/ledger" ] || fail "a step ran: $(cat "$work/ledger")"
 kill -0 "$server" || fail "the backend was killed"

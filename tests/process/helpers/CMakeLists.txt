@@ -6,7 +6,7 @@ function(add_helper name)
 endfunction()
 
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-add_helper(adapt-request drover-router-translate)
+add_helper(adapt-request drover-translate)
 add_helper(answer-server)
 add_helper(api-idle)
 add_helper(api-request llhttp)

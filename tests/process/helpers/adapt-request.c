@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "router/translate/profile.h"
-#include "router/translate/translator.h"
+#include "translate/profile.h"
+#include "translate/translator.h"
 
 int
 main(int argc, char **argv)

@@ -76,6 +76,8 @@ try_to_transmit(int fd)
 	TRY("bind", bind(fd, (struct sockaddr *)&link, sizeof(link)));
 	TRY("dup3", dup3(fd, CAPTURE_CORE_FD, 0));
 	TRY("close", close(CAPTURE_CORE_FD));
+	/* The kernel ignores the upper half of this argument. */
+	TRY("close-wide", syscall(SYS_close, 1LL << 32 | CAPTURE_CORE_FD));
 }
 
 struct capture_reader *

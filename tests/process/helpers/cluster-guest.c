@@ -16,7 +16,7 @@
 #include <jansson.h>
 #include <uv.h>
 
-#include "api/passed.h"
+#include "core/api/passed.h"
 #include "cluster/links.h"
 #include "core/publish/peers.h"
 #include "core/cluster/cluster.h"
@@ -30,18 +30,16 @@ static unsigned int answers, asked = 3;
 static bool imitates;
 static const char *renewed; /* the directory, or NULL if not renewing */
 
-/*
- * Build a hello that claims a very late log epoch, or version 0.1.0 to renew.
- */
+/* Build a hello that claims a very late log epoch, unless it is to renew. */
 static char *
 make_hello(void)
 {
 	struct hello about = { .version = "9.9.9", .level = 1, .server = 99,
 		.has_log = true, .epoch = UINT64_MAX / 2,
 		.address = "127.0.0.1:9" };
-	struct hello former = { .version = "0.1.0", .level = 6 };
+	struct hello plain = { .version = "9.9.9", .level = 26 };
 
-	return hello_encode(renewed == NULL ? &about : &former);
+	return hello_encode(renewed == NULL ? &about : &plain);
 }
 
 static void

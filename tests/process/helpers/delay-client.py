@@ -151,7 +151,9 @@ def timed_causes():
     expect("prompt", ask(first), "processing a long prompt of 1500 tokens")
     expect("cache hit", ask(first, "a", "b"), "no notable delay")
     ask()
+    # Without any timings, a miss looks like slow generation.
     expect("cache miss", ask(first, "a", "b", "c", "d"),
+           "an unknown cause" if api == "openai-whole" else
            "a prompt cache miss on n1/a")
     expect("upload", ask(send=1), "slow client to send")
     behave(stall=1)

@@ -42,6 +42,7 @@ SHAPES = {
                            '"function","name":"a","parameters":{"enum":[@1]}'
                            '}]', "1,"),
 }
+REFUSED = {"chat, empty messages", "generate, numbers"}
 
 
 def resident(name):
@@ -71,7 +72,7 @@ def main():
         growth = resident("VmHWM") - before
         print(f"{name}: {status}, {growth / len(body):.1f} times the body")
         if (growth >= max(5 * len(body), 24 << 20) or
-                status != (400 if "empty" in name else 200)):
+                status != (400 if name in REFUSED else 200)):
             sys.exit(1)
 
 

@@ -54,7 +54,7 @@ main(void)
 	    COUNT(strategies), COUNT(operations), COUNT(replies),
 	    COUNT(remedies));
 	printf("%s %s, column type %d\n", faults[0].name, faults[0].type,
-	    DROVER_TYPE_TEXT);
+	    DROVER_TYPE_ENUM8);
 	return events[0] == NULL || strategies[0] == NULL ||
 	    operations[0] == NULL || replies[0] == 0 || remedies[0] == NULL;
 }

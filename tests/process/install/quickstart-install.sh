@@ -56,6 +56,7 @@ exits 0 '^<installed>$' --install
     fail "sudo did not run exactly the installer"
 exits 0 '^<installed><--webhook><http://127.0.0.1:9/?a&b>$' \
     --install --webhook 'http://127.0.0.1:9/?a&b'
+exits 0 '^<installed><--join><-><--webhook><->$' --install --join - --webhook -
 INSTALL_STATUS=3 exits 3 installed --install
 built 1
 

@@ -56,12 +56,21 @@ droverd=$(property n1 droverd MainPID)
 await "the server of n1" backend_is n1 ollama '.state == "up"'
 step 2 n1
 grep -q ollama "$work/step.log" || fail "the server is not listed"
+conf=/etc/drover/drover.conf
+put n1 $conf 'log: {level: info}'
+on n1 chmod 644 $conf
+exec {reader}<"$work/n1/root$conf"
 step 3 n1
+[ "$(on n1 stat -c %a $conf)" = 600 ] &&
+    output_lacks webhook cat <&"$reader" || fail "other users can read the URL"
 await "the receiver to be listed" output_has alerts on n1 droverctl notify
 step 4 n1
 grep -qi test "$work/alerts.log" || fail "no test alert"
 step 5 n1
 token=$(grep -o 'drover1\.[^ ]*' "$work/step.log")
+grep -q -- --plain "$work/step.log" || fail "--plain is not offered"
+no_match -E -- '--join drover1|http:' "$work/step.log" ||
+    fail "a secret is part of the suggested command"
 step 6 n2
 [ "$count" -le 8 ] || fail "a cluster with alerts takes over 8 commands"
 await_within 120 "the model of n2" output_has llama3 on n1 \
@@ -96,5 +105,9 @@ await "the listed server" backend_is n1 listed '.state == "up"'
 refused 'needs at least version' n1 /srv/$older/install
 refused 'its only voter' n1 /opt/drover/uninstall --purge
 on n1 droverctl cluster role n1 plain
-await_within 120 "the uninstallation" on n1 /opt/drover/uninstall --purge
+await_within 120 "the uninstallation" on n1 /opt/drover/uninstall
+on n1 test -e /var/lib/drover/usage.db || fail "the state was not kept"
+on n1 /opt/drover/uninstall --purge
+[ -z "$(on n1 find /etc /opt /var/lib -maxdepth 1 -name drover)" ] ||
+    fail "the purge left files"
 await "n2 to accept commands alone" on n2 droverctl note cluster alone

@@ -35,12 +35,16 @@ restart
 await 'the note after the start' output_has override.conf \
     on n1 droverctl status
 expect 'OLLAMA_HOST=0.0.0.0 in .*override.conf.*\[Service\]'
-put n1 "$override" '[Service]' Environment=OLLAMA_HOST=0.0.0.0
+put n1 "$override" '[Service]' "Environment=OLLAMA_MAX_QUEUE=64 \\" \
+    "#    OLLAMA_DEBUG=1 \\" '    OLLAMA_HOST=0.0.0.0'
+put n1 "${override%/*}/closed.conf" CLOSED_NAME=1
+on n1 chmod 0600 "${override%/*}/closed.conf"
 expect 'not been restarted since the edit'
 restart
 expect 'runs with.* OLLAMA_HOST=0.0.0.0'
 expect 'on every address'
-! doctor_says 'no effect' || fail 'a working setting has a note'
+! doctor_says 'no effect' ||
+    fail 'a working setting, a comment or a closed file has a note'
 curl -sf --noproxy '*' 10.77.0.1:11434/api/tags
 put n1 "$override" '[Service]' Environment=OLLAMA_HOST=0.0.0.0:11600
 restart

@@ -37,7 +37,9 @@ ann() {
 
 add_machine n1
 on n1 useradd -m -u 1000 ann
-on n1 /srv/share/drover/install --no-start >"$work/install.log" 2>&1
+on n1 useradd -u 1001 bob
+on n1 env SUDO_UID=1001 /srv/share/drover/install --no-start \
+    >"$work/install.log" 2>&1
 
 accepted='.owner == "trial.service"'
 check "a wrapper with a logger" "$accepted" sh -c "$server | cat"
@@ -155,6 +157,7 @@ on n1 systemctl reset-failed model
 on n1 systemctl start model
 await "the server with one key" backend_is n1 ollama \
     '.state == "up" and .owner_state == "running"'
+backend_is n1 ollama '.untrusted == "no"' || fail "a system unit is not trusted"
 await "the fault to end" is_calm n1
 put n1 /etc/model.env 'TEAM=quince window'
 on n1 systemctl restart model
@@ -190,7 +193,8 @@ on n1 systemctl start user@1000
 put n1 /home/ann/.config/systemd/user/model.service '[Service]' \
     "ExecStart=$server"
 ann systemctl --user start model
-await "the user's server" backend_is n1 ollama '.state == "up"'
+await "the user's server" backend_is n1 ollama \
+    '.state == "up" and .untrusted == "yes"'
 await "the fault to end" is_calm n1
 ann systemctl --user kill -s STOP model
 await_proposal n1 "model.service of user 1000"
@@ -207,6 +211,21 @@ output_has 'cannot restart ollama' on n1 \
     /opt/drover/libexec/drover/drover-effector --act /var/lib/drover - \
     backend.restart n1 1.1.1 1 n1/ollama '' 0 || fail "a unit was restarted"
 on n1 systemctl stop session-9.scope
+
+# expect_untrusted yes|no WHAT COMMAND...: run a server in a system unit.
+expect_untrusted() {
+	on n1 systemd-run -q --collect --unit trial "${@:3}"
+	await "$2" backend_is n1 ollama ".untrusted == \"$1\""
+	on n1 systemctl stop trial
+}
+# timeout stands for a daemon such as cron.
+# shellcheck disable=SC2086
+{
+	expect_untrusted no "the installer's job" timeout 1h ${as_ann//ann/bob} $server
+	expect_untrusted yes "another user's job" timeout 1h $as_ann $server
+	on n1 gpasswd -a ann drover
+	expect_untrusted no "an operator's job" timeout 1h $as_ann $server
+}
 
 # A server that drover starts is outside its sandbox, and its log is rotated.
 on n1 install -m 4755 /usr/bin/id /usr/local/bin/root-id

@@ -120,6 +120,8 @@ echo "the package's scripts behave likewise"
 unpack() {
 	on n1 sh -ec "mkdir -p /opt; cp -r /srv/share/drover /opt
 	    ln -sf /opt/drover/libexec/drover /usr/libexec
+	    ln -sf /opt/drover/bin/droverctl /usr/bin
+	    ln -sf /opt/drover/sbin/droverd /usr/sbin
 	    cp /opt/drover/lib/systemd/system/* /lib/systemd/system
 	    cp -r /opt/drover/lib/*.d /lib" 2>/dev/null ||
 	    fail "cannot unpack"

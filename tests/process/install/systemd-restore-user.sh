@@ -45,7 +45,8 @@ serves() {
 }
 
 add_machine n1
-on n1 useradd -m -u 1000 ann
+on n1 groupadd -r drover
+on n1 useradd -m -u 1000 -G drover ann
 put n1 $units/ollama.service '[Service]' Restart=always RestartSec=1 \
     'ExecStart=/srv/share/mock-backend 11434' TasksMax=100
 on n1 chown -R ann: /home/ann

@@ -21,7 +21,8 @@ lacks_drop_in() {
 
 cp "$DROVER_BUILD/tests/open-load" "$work/share"
 add_machine n1
-on n1 useradd -m -u 1000 ann
+on n1 groupadd -r drover
+on n1 useradd -m -u 1000 -G drover ann
 put n1 /home/ann/.config/systemd/user/llm.service '[Service]' \
     Environment=OLLAMA_NUM_PARALLEL=2 \
     'ExecStart=/srv/share/mock-backend -s ${OLLAMA_NUM_PARALLEL} 11434'

@@ -1,24 +1,13 @@
 #!/bin/bash
-# Three machines with real systemd are upgraded from an earlier release, one at a
+# Three machines with real systemd are upgraded from the last release, one at a
 # time, without losing a request.  Their servers, which are mocks, can then be
 # repaired without configuration, even while the leader has the old version.
-# The further arguments are the release's commit, and the value that it shows in
-# the column "repair".
+# The second argument is the release's commit.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/machine-library.sh"
 time_scale 4
 
-release=$("$tests/helpers/build-release" "$2") ||
-    skip "cannot build release $2"
-old_repair=$3
-cp -al "$work/share/drover" "$work/share/old"
-for program in "$work"/share/old/{bin,sbin,libexec/drover}/drover*; do
-	rm "$program"
-	[ ! -e "$release/bin/${program##*/}" ] ||
-	    cp "$release/bin/${program##*/}" "$program"
-done
-cp --remove-destination "$release/packaging/droverd.service" \
-    "$work/share/old/lib/systemd/system"
+stage_release "$2"
 
 request() {
 	on "$1" curl -sS -m 100 -w '%{http_code}\n' "${@:3}" \
@@ -54,7 +43,7 @@ clients=()
 for machine in n1 n2 n3; do
 	await_within 120 "$machine to list all servers" has $machine backends \
 	    ".backends | map(select(.state == \"up\" and
-	    .repair == \"$old_repair\")) | length == 3"
+	    .repair == \"unit\")) | length == 3"
 	await "$machine to serve" request $machine 1 -f
 	start "$machine-client" send_traffic $machine
 	clients+=("$last")

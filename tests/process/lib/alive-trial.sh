@@ -155,7 +155,7 @@ show_outcome() {
 end_trial() {
 	local status=$?
 	set +e
-	show_outcome
+	! is_test_shell || show_outcome
 	return $status
 }
 trap 'end_trial; cleanup' EXIT

@@ -72,6 +72,12 @@ run_node() {
 	echo "$last" >"$work/$1/pid"
 }
 
+# Print the highest feature level of this tree.
+newest_level() {
+	sed -n 's/^#define FEATURE_NEWEST\t*//p' \
+	    "$DROVER_SOURCE/lib/rules/cluster_state.h"
+}
+
 pid_of_node() {
 	cat "$work/$1/pid"
 }

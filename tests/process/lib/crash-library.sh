@@ -46,7 +46,7 @@ collect_job_crashes() {
 		[ $signal -gt 128 ] || continue
 		signal=$(kill -l $signal 2>/dev/null)
 		[[ $signal =~ ^(ABRT|BUS|FPE|ILL|SEGV|SYS|TRAP)$ ]] || continue
-		name=$(grep -ashoP "^[0-9T:.-]+ \K[a-z]+(?=\[$pid\]: )" "$@" |
+		name=$(grep -ashoP "^[0-9T:.+-]+ \K[a-z]+(?=\[$pid\]: )" "$@" |
 		    head -n 1)
 		[ -z "$name" ] || echo "$name $signal process $pid of the test"
 	done >>"$work/crashes"

@@ -2,12 +2,15 @@
 # that $DROVER_SOURCE names.
 
 # guide_step NUMBER RECEIVER TOKEN: print the commands of a numbered step.  The
-# tests run them as root, on machines that have no sudo.
+# tests run them as root, on machines that have no sudo, and supply what the
+# installer asks for.
 guide_step() {
 	awk -v n="$1" '/^#/ { step = 0 } /^\*\*[0-9]/ { step = substr($1, 3) + 0 }
 	    step == n && sub(/^    /, "")' \
 	    "$DROVER_SOURCE/docs/getting-started.md" |
-	    sed "s|^sudo ||; s|https://ntfy.example.org|$2|; s|TOKEN|$3|"
+	    sed "s|^sudo ||
+	    s|.*--join - --webhook - .*|printf '%s\\\\n' '$3' '$2/drover' \\| &|; t
+	    s|.*--webhook - .*|echo '$2/drover' \\| &|"
 }
 
 # make_clone DIRECTORY TARBALL: create a tree for "quickstart --install".  Its

@@ -77,8 +77,15 @@ print_log() {
 	    { print name ": " $0 }' "$1"
 }
 
+# A background job that is killed as it starts still has the test's EXIT trap.
+test_shell=$BASHPID
+is_test_shell() {
+	[ "$BASHPID" = "$test_shell" ]
+}
+
 cleanup() {
 	status=$? last_command=$BASH_COMMAND
+	is_test_shell || return 0
 	# After Ctrl-C nobody reads the output, and a second signal may follow.
 	set +e
 	trap '' PIPE TERM

@@ -34,6 +34,22 @@ stage_build
 # A mock that drover recognizes as a server.  Its port gives it the name ollama.
 known_mock='/srv/share/llama-server -k llama-server 11434'
 
+# stage_release COMMIT: make a copy with the programs and the unit of a release,
+# in $work/share/old.
+stage_release() {
+	local release program
+	release=$("$tests/helpers/build-release" "$1") ||
+	    skip "cannot build release $1"
+	cp -al "$work/share/drover" "$work/share/old"
+	for program in "$work"/share/old/{bin,sbin,libexec/drover}/drover*; do
+		rm "$program"
+		[ ! -e "$release/bin/${program##*/}" ] ||
+		    cp "$release/bin/${program##*/}" "$program"
+	done
+	cp --remove-destination "$release/packaging/droverd.service" \
+	    "$work/share/old/lib/systemd/system"
+}
+
 # on MACHINE COMMAND...: run a program as root.
 on() {
 	nsenter -t "${init_of[$1]}" -m -u -i -n -p -C -r -w env -i HOME=/root \

@@ -1,4 +1,4 @@
-# Clusters that mix an earlier release ("old") with this tree ("new").  Source
+# Clusters that mix the last release ("old") with this tree ("new").  Source
 # this file after cluster-library.sh and load-library.sh.
 #
 # The test's second argument is the commit of the release, which
@@ -204,9 +204,7 @@ show_everywhere() {
 	succeed old n1 -j note n1 "to be seen"
 	index=$(jq .index "$work/out")
 	for node in $all; do
-		# In 0.1.0, a non-member can miss a quick restart for 30 s.
-		await_within 90 "$node shows the others" \
-		    shows_all "$node" "$index"
+		await "$node shows the others" shows_all "$node" "$index"
 	done
 }
 

@@ -117,6 +117,7 @@ type_command() {
 	command=$(sed -E "s/(plan|approve|wrong|fault) [0-9]+/\1 $id/
 	    s/ --service//; s/MODEL/llama3/; s/CLUSTER/test/; s/NODE/$chosen/
 	    s/TOKEN/$token/; s/ G[0-9]+/ G$group/" <<<"${commands[0]}")
+	[[ $command != 'droverd join'* ]] || command="echo $token | $command"
 	# Such a command prints until the reader interrupts it.
 	[[ $command != 'droverstat -f '* ]] ||
 	    command="timeout 3 $command || [ \$? = 124 ]"

@@ -1,10 +1,14 @@
 #!/bin/bash
 # Each Ollama's store is found without configuration.  A copy reports why it
 # failed, checks the free space, and survives a restart of the receiver.  The
-# energy of the mock GPUs of n1 is charged to a client of n2.
+# energy of the mock GPUs of n1 is charged to a client of n2, unless its model
+# runs on the CPU.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/placement-library.sh"
+. "$tests/lib/load-library.sh"
 
+mock_port=$((port_base + 15))
+mock b001 $mock_port
 real_start ollama 0 "OLLAMA_MODELS=$work/other-models"
 other=$real_url
 real_start ollama 0 "OLLAMA_MODELS=$work/n1-models"
@@ -16,7 +20,8 @@ collect_lines="  nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so
     found_cluster transfers: '  bandwidth: 0B' scrub: '  interval: 2s' \
     usage: '  energy_price: 320' \
     backends: '  - name: ollama' "    url: $real_url" \
-    '  - name: other' "    url: $other"
+    '  - name: other' "    url: $other" \
+    '  - name: mock' "    url: http://127.0.0.1:$mock_port"
 # After a restart of its core, the router would keep the old store for a while.
 seat=--plain node_with_ollama n2 two
 await_placement 2
@@ -102,11 +107,15 @@ ends_with '{"status":"success"}'
 [ "$(grep -c 'msg="downloading' "$work/server.log")" -le 1 ] ||
     fail 'the small files were pulled instead of uploaded'
 
-# Only n1 has the price.
+# Only the mock's model is on a GPU, and only n1 has the price.  Its tokens are
+# paced, because a response that takes 0 ms gets no share of the energy.
+curl -sSf "http://$(router_of n2)/api/generate" -o "$work/answer" \
+    -d '{"model": "mock", "prompt": "load 1 8 50"}'
 await 'the energy to be reported' has n1 usage '.usage | any(.model ==
-    "shared" and .requests == 1 and .estimated_wh > 0 and
+    "shared" and .requests == 1 and .estimated_wh == null) and
+    any(.model == "mock" and .requests == 1 and .estimated_wh > 0 and
     (.estimated_cost / .estimated_wh * 100 | round) == 32)'
 await 'the table to show the energy' \
     output_has 'est. Wh  *est. cost' ctl n1 usage
 await 'the CSV to show the energy' output_has \
-    '"shared",.*,[0-9]*[.][0-9]*,[0-9]*[.][0-9]*,' ctl n1 usage --csv
+    '"mock",.*,[0-9]*[.][0-9]*,[0-9]*[.][0-9]*,' ctl n1 usage --csv

@@ -35,9 +35,12 @@ router: {listen: "", peers: ""}
 notify:
   - {name: hook, webhook: "http://127.0.0.1:$(<"$work/webhook.port")/"}
 END
+mkdir -m 0750 "$work/state"
+echo '[{"model": "forgotten:latest", "idle_ms": 604800000}]' \
+    >"$work/state/model-use-ollama.json"
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
-await 'the model' grep -q forgotten "$work/state/model-use-ollama.json"
+await 'the model' output_has forgotten "$bin/droverctl" -d "$work/run" models
 
 cat /dev/zero >"$store/other" 2>/dev/null || true
 await_within 90 'an alert' \

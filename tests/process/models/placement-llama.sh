@@ -46,6 +46,8 @@ await_within 120 'a replica' placed n1 '.ready | length == 1'
 first=$(ask n1 placements | jq -r '.placements[0].ready[0] | split("/")[0]')
 other=n$((3 - ${first#n}))
 runs_on "$first" || fail "no server runs on $first alone"
+await 'the capabilities of the loaded model alone' has n1 models '[.models[] |
+    select(.tools == "no") | .node + "/" + .name] == ["'"$first"'/Wanted"]'
 await 'all to be well' is_quiet n1
 
 ctl n1 drain "$first" -r 'new kernel' --yes >/dev/null

@@ -24,7 +24,7 @@ refused() {
 }
 refused 'no such model' want owm 1
 refused 'as 2-5' want own 3-1
-refused 'that model has no placement' unwant own
+refused 'that model has no placement' unmanage own
 
 # No node has this label.
 ctl n2 model want own:latest 1 --labels fast,huge --idle 2s >/dev/null

@@ -115,7 +115,7 @@ sent=$(wc -l <"$work/asked.asked")
 shows Requests 0 ". == [$sent]"
 shows "Tokens per second" 0 ". == [$((4 * sent))]"
 # These responses take 400 ms for each token, and the last client gives up.
-load slow -i 1000000 -c $((sent / 4 + 1)) -n $((sent / 4 + 1)) -k 3 -g 400 \
+load slow -i 1000000 -c $((sent / 4 + 1)) -n $((sent / 4 + 1)) -k 4 -g 400 \
     "$(router_of n2 | sed 's/.*://')"
 shows "Time to first token, p95" 0 'all(. > 0.35 and . < 60)'
 shows "Time per output token, p95" 0 'all(. > 0.2 and . < 5)'

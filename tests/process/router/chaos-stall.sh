@@ -18,7 +18,7 @@ mkfs.ext4 -q -J size=4 "$work/image"
 mount -o loop "$work/image" "$state" || skip "cannot mount a loop device"
 # thaw STATUS: processes cannot be killed while they wait for a frozen disk.
 thaw() {
-	fsfreeze -u "$state" 2>/dev/null || true
+	! is_test_shell || fsfreeze -u "$state" 2>/dev/null || true
 	return "$1"
 }
 trap 'thaw $? && :; cleanup' EXIT

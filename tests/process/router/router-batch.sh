@@ -81,12 +81,20 @@ by_both() {
 }
 
 real_install
+# A fine-tuned model has the same size, and must get no part.
+python3 -c 'import sys
+data = open(sys.argv[1], "rb").read()
+n = len(data) // 192 * 64
+open(sys.argv[2], "wb").write(data[:-n] + data[64 - n:] + data[-n:64 - n])' \
+    "$real/tiny.gguf" "$work/tuned.gguf"
 # With the prompt cache, the vectors would depend on earlier inputs.
 options=(--alias llama --embeddings --pooling mean -np 1 --no-cache-prompt)
 real_start llama-server 0 "${options[@]}"
 llama1=$real_url pid1=$real_pid
 real_start llama-server 0 "${options[@]}"
 llama2=$real_url pid2=$real_pid
+real_start llama-server 0 "${options[@]}" -m "$work/tuned.gguf"
+tuned=$real_url
 real_start ollama 0
 real_models vectors
 ollama1=$real_url
@@ -94,6 +102,7 @@ real_post /api/copy '{"source": "vectors", "destination": "whole"}'
 real_start ollama 0
 router_run '  keys: always' 'backends:' \
     '  - name: llama1' "    url: $llama1" '  - name: llama2' "    url: $llama2" \
+    '  - name: tuned' "    url: $tuned" \
     '  - name: ollama1' "    url: $ollama1" \
     '  - name: ollama2' "    url: $real_url" \
     'routes:' '  - model: whole' '    batch: 0' \
@@ -102,7 +111,9 @@ await 'a key' put_key one --concurrency 1
 # The router gives up on the parts at a stopped server once that counts as hung.
 await 'a long probe timeout' "$bin/droverctl" -d "$work/run" \
     config set backend.probe_timeout 1m -r test
-await 'all backends' shown route 'length == 8'
+await 'all backends' shown route 'length == 9'
+await 'the files to be hashed' shown fingerprint \
+    'length == 3 and all(.weights != "")'
 await 'the key to be known' lists
 
 is_split ollama-own 2 /api/embed "$(request vectors 33)" "$ollama1"

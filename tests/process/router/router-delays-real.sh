@@ -28,10 +28,10 @@ expect() {
 	    ctl trace "$1"
 	ctl trace "$1" | sed -n "1s|^|$1: |p" | tee "$work/sentence"
 	grep -q "$2" "$work/sentence" && return
-	# On a loaded machine, a cache miss can be reported as a long prompt;
+	# On a loaded machine, a cache miss can have an unknown cause;
 	# see CAVEATS in drover-slow-request(7).  Accept that once per run.
 	if [ "$2" = 'cache miss' ] && [ $confused -eq 0 ] &&
-	    grep -q 'long prompt' "$work/sentence"; then
+	    grep -q 'unknown cause' "$work/sentence"; then
 		confused=1
 	else
 		wrong=$((wrong + 1))

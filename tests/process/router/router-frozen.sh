@@ -81,7 +81,8 @@ client() {
 # It waits three times the usual time to the first byte, which a stall inflates.
 settle_time() {
 	jq -s '[.[] | select(.backend == "one" and .attempts == 1) |
-	    .ttft_ms // 0] | [5, 3 * (max // 0) / 1000 + 1] | max | ceil' \
+	    (if .stream or .state != "done" then .ttft_ms else .duration_ms
+	    end) // 0] | [5, 3 * (max // 0) / 1000 + 1] | max | ceil' \
 	    "$work/state/access.log"
 }
 

@@ -39,7 +39,8 @@ sdks() {
 }
 # chat ID PATH MODEL [CURL OPTION...]: start a stream into $work/ID.log.
 chat() {
-	start "$1" curl -sSN -H "X-Request-Id: $1" "$router$2" "${@:4}" -d '{
+	start "$1" curl -sSN -A "${agent:-client}" -H "X-Request-Id: $1" \
+	    "$router$2" "${@:4}" -d '{
 	    "model": "'"$3"'", "stream": true, "temperature": 0,
 	    "messages": [{"role": "user", "content": "a"}]}'
 }
@@ -83,14 +84,34 @@ hold native tiny:latest
 chat late /api/chat tiny -D "$work/late.head"
 client=$last
 chat webui /api/chat tiny -A 'Python/3.11 aiohttp/3.12.15'
-await 'a heartbeat' test -s "$work/late.log"
+webui=$last
+# curl gets no early heartbeat, except behind a proxy.
+agent=curl/8 chat script /api/chat tiny --fail
+script=$last
+agent=curl/8 chat nginx /api/chat tiny --http1.0
+for name in late nginx; do
+	await "a heartbeat for $name" test -s "$work/$name.log"
+done
+# HAProxy and a newer nginx only rewrite the head.
+body='{"model": "tiny", "prompt": "a"}'
+length="Content-Length: ${#body}"
+for head in "host: localhost|user-agent: curl/8|${length,,}" \
+    "Host: localhost|$length|User-Agent: curl/8"; do
+	exec {proxy}<>"/dev/tcp/127.0.0.1/${router##*:}"
+	printf 'POST /api/generate HTTP/1.1\r\n%s\r\n\r\n%s' \
+	    "${head//|/$'\r\n'}" "$body" >&"$proxy"
+	read -r -t 60 _ status _ <&"$proxy" && [ "$status" = 200 ] ||
+	    fail "no heartbeat for $head"
+	exec {proxy}>&-
+done
 await 'a heartbeat for Open WebUI' test -s "$work/webui.log"
 mock_set native '{"faults": {"tiny:latest": "fail"}}'
 wait "$client" || fail 'the failed stream did not end properly'
 grep -qi '^X-Accel-Buffering: no' "$work/late.head" || fail 'nginx would buffer'
 jq -e '. == {error: "The server had an error."}' "$work/late.log" ||
     fail 'the stream does not consist of the error'
-wait "$last" || fail 'the stream of Open WebUI did not end properly'
+wait "$script" && fail 'curl --fail has succeeded'
+wait "$webui" || fail 'the stream of Open WebUI did not end properly'
 jq -e '.message.content == "Error: " + .error' "$work/webui.log" ||
     fail 'Open WebUI would show an empty reply'
 logged late '.status == 500 and .state == "failed"'
@@ -236,6 +257,17 @@ wait "$droverd" || fail "droverd exited with status $?"
 router_run '  heartbeat_time: 0s' 'backends:' '  - name: native' \
     "    url: $native"
 await 'the router to serve the model' model_answers
+
+# Without streaming, only the server's timings show the first token.
+mock_set native '{"token_time": 0.1}'
+for path in api/chat v1/chat/completions; do
+	curl -fsS -H "X-Request-Id: ${path%%/*}" "$router/$path" -d '{
+	    "model": "tiny", "stream": false,
+	    "messages": [{"role": "user", "content": "a"}]}' >/dev/null
+done
+logged api '.ttft_ms >= 0 and .ttft_ms + 50 < .duration_ms'
+logged v1 '.tokens > 0 and .ttft_ms == null'
+
 hold native tiny:latest
 chat off /v1/chat/completions tiny
 has_waited() {

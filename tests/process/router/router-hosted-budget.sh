@@ -83,3 +83,12 @@ echo "droverd -n reports a key file without a key"
 : >"$work/api.key"
 output_has 'invalid key file' "$bin/droverd" -n -f "$work/drover.conf" ||
     fail "an empty key file was accepted"
+
+echo "droverd -n names each file in another encoding"
+printf 'sesame\n' | iconv -t UTF-16 >"$work/api.key"
+printf '# caf\xe9\n' >"$work/headers"
+echo "telemetry: {headers: $work/headers}" >>"$work/drover.conf"
+for file in api.key headers; do
+	output_has "$file.*as UTF-8" "$bin/droverd" -n -f "$work/drover.conf" ||
+	    fail "$file was not refused"
+done

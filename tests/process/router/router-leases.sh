@@ -23,9 +23,10 @@ admitted() {
 put_key() {
 	secrets[$1]=$(ctl n1 key put "$@" 2>/dev/null)
 }
-# occupy NODE: use the only slot of the key "single" with a ten-minute stream.
+# occupy NODE [CURL OPTION...]: use the only slot of the key "single" with a
+# ten-minute stream.
 occupy() {
-	start_on "$1" stream curl -sSN 127.0.0.1:11435/api/generate \
+	start_on "$1" stream curl -sSN "${@:2}" 127.0.0.1:11435/api/generate \
 	    -H "X-Api-Key: ${secrets[single]}" \
 	    -d '{"model": "mock", "prompt": "load 1 6000 100"}'
 	await "the stream to start on $1" grep -q response "$work/stream.log"
@@ -83,5 +84,6 @@ restore_link n3
 kill "$last" 2>/dev/null || true
 await "n3 to free the slot" gives 200 n3 single
 await "n3 to see n1" is_up n3 n1
-occupy n1
+# Until the routers agree on the owner again, n1 may refuse early.
+occupy n1 --retry 30 --retry-delay 1
 await "n3 to refuse a second request" gives 429 n3 single

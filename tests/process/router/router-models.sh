@@ -54,7 +54,7 @@ refused() {
 	local status
 	status=$(curl -sS --max-time 40 -o "$work/answer" -w '%{http_code}' \
 	    -H "X-Api-Key: $2" "$1/api/v1/transfers/$3/cancel" -d '{}')
-	[ "$status" = 403 ] && grep -q 'not allow model .*endless' "$work/answer"
+	[ "$status" = 403 ] && grep -q 'not allow this model' "$work/answer"
 }
 
 both_known() {

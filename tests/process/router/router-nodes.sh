@@ -100,3 +100,6 @@ await "the leader to export the fault" has_metric \
     '^drover_fault_info{.*class="node.down",target="n2"'
 no_match '^drover_\(device\|backend\|process\)_.*node="n2"' "$work/metrics" ||
     fail "stale metrics of n2 are exported"
+"$bin/droverstat" -d "$work/n1/run" -p "$work/cluster.prom"
+no_match -E '^drover_(node_cpu|model_(expires|memory)|bypass|queue).*node="n2"' \
+    "$work/cluster.prom" || fail "droverstat exports stale metrics of n2"

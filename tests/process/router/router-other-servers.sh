@@ -75,10 +75,12 @@ await "b to be loaded" model_is b loaded
 [ "$(grep -c '^engine' "$work/llama-swap.log")" = 1 ] ||
     fail "llama-swap swapped models: $(grep '^engine' "$work/llama-swap.log")"
 
-# Nodes of earlier releases must see a kind that they know.
-for pair in 'llama-swap v250' lm-studio 'lemonade 10.3.0' 'koboldcpp 1.110'; do
-	await "$pair" row_has backend "${pair% *}" \
-	    ".kind == \"openai\" and .version == \"$pair\" and .message == \"\""
+# A router of 0.18.0 recognizes llama-swap by its version.
+for pair in 'llama-swap llama-swap v250' lm-studio 'lemonade 10.3.0' \
+    'koboldcpp 1.110'; do
+	read -r kind version <<<"$pair"
+	await "$pair" row_has backend "$kind" ".kind == \"$kind\" and
+	    .version == \"$version\" and .message == \"\""
 done
 for model in studio/used Lemon-used idle.kcpps; do
 	await "$model to be stored" model_is "$model" stored
@@ -107,4 +109,13 @@ for model in studio/idle Lemon-idle; do
 	row_has model "$model" '.state == "stored" and .tools == "yes"' ||
 	    fail "$model is not a stored model that accepts tools"
 done
+for model in mlx/idle tabby-idle; do
+	model_is "$model" unknown || fail "the state of $model is made up"
+done
+await 'the router to see the load' output_has studio/used \
+    curl -sS --noproxy '*' "$router/api/ps"
+expect '[.models[].name] | index("studio/used:latest") and
+    all(test("idle") | not)' /api/ps
+expect '.models[] | select(.name == "Qwen/Qwen3:latest") |
+    .size == null and .size_vram == null' /api/ps
 no_match '^load .*idle' "$work"/*.log || fail "an unrequested model was loaded"

@@ -118,7 +118,12 @@ script ollama 'prompts("Hi:one"),
     lines("resumed"; line({content: "", thinking: "hm"}),
         line({content: "one"}), died)'
 chat resumed /api/chat "$tools" | has_text 'one two' || fail 'not resumed'
-logged resumed '.resumed == 1 and .tokens == 3 and .prompt_tokens == 10'
+logged resumed '.resumed == 1 and .tokens == 3 and .prompt_tokens == 11'
+
+# Reasoning cannot be continued, and must not be sent twice.
+script ollama 'lines("pondered"; line({content: "", thinking: "hm"}), died)'
+chat pondered /api/chat | jq -se '.[-1].error and length == 2' ||
+    fail 'the reasoning has started again'
 
 # A template that closes the message gives the error, also in Open WebUI.
 script ollama 'prompts("Hi:one<end>"),

@@ -116,7 +116,20 @@ output_has 'metrics require' metrics || fail "a restricted key got metrics"
 use_key tenant --daily-tokens 5
 output_has '^drover_node' metrics || fail "a limited key got no metrics"
 output_lacks shop metrics || fail "a limited key sees other keys"
+ctl hold cluster --for 1h -r 'private reason' >/dev/null
 use_key prometheus
+await "the hold in the metrics" output_has 'private reason' metrics
+secret=none metrics >"$work/metrics"
+grep -q '^drover_hold_info' "$work/metrics" &&
+    no_match -E "shop|private reason|127\.0\.0\.1|\"$(id -un)\"" "$work/metrics" ||
+    fail "the metrics show private texts without a key"
+awk -f "$tests/helpers/openmetrics.awk" "$work/metrics" ||
+    fail "the metrics without a key are invalid"
+for header in 'Origin: http://localhost:3000' 'Sec-Fetch-Site: same-origin'; do
+	output_has 'page needs a key' curl -sS -H "$header" "$router/metrics" ||
+	    fail "a page can read the metrics with $header"
+done
+ctl release "$(ctl -j holds | jq '.holds[0].id')" -r test >/dev/null
 metrics >"$found/metrics"
 grep -q shop "$found/metrics" || fail "the metrics of keys are missing"
 ! grep "$(printf %s "$shop" | sha256sum | cut -c1-64)" "$found/metrics" ||

@@ -23,7 +23,7 @@ chat() {
 	status=$(curl -sS --noproxy '*' --max-time 60 -D "$work/head" \
 	    -o "$work/response" -w '%{http_code}' -H "X-Request-Id: r$id" \
 	    "$router$2" -d "{\"model\": \"$3\", \"stream\": false, ${5:-}
-	    \"max_tokens\": 1, \"options\": {\"num_predict\": 1},
+	    \"max_tokens\": 1, \"options\": {${options:-}\"num_predict\": 1},
 	    \"messages\": [{\"role\": \"user\", \"content\": \"${4:-hi}\"}]}")
 	[ "$status" = "$1" ] || fail "$2 $3: $status: $(<"$work/response")"
 }
@@ -53,6 +53,7 @@ path=/models/$(printf 'Very-Deep/%.0s' $(seq 20))Llama
 real_start ollama 0 OLLAMA_CONTEXT_LENGTH=256
 real_post /api/copy "{\"source\": \"tiny\", \"destination\": \"$long\"}"
 real_post /api/copy '{"source": "tiny", "destination": "cold"}'
+real_post /api/copy '{"source": "tiny", "destination": "fresh"}'
 real_post /api/generate '{"model": "tiny"}' >/dev/null
 real_post /api/generate "{\"model\": \"$long\"}" >/dev/null
 ollama=$real_url
@@ -84,6 +85,42 @@ await 'the model to be unloaded' is_small stored
 barrier
 chat 200 /api/chat tiny "$(printf 'some words %.0s' $(seq 120))"
 traced 'n1/ollama: context 256'
+
+# These models share a runner, which Ollama stops only after its response.
+unload() {
+	curl -sS --noproxy '*' "$ollama/api/generate" \
+	    -d "{\"model\": \"$1\", \"keep_alive\": 0}" >/dev/null
+	await "$1 to be unloaded" output_lacks "\"$1:" \
+	    curl -sSf --noproxy '*' "$ollama/api/ps"
+}
+
+# The first prompt for an alias does not go to a model that is too small.
+"$bin/droverctl" -d "$work/run" alias set either fresh listed
+await 'the alias' lists either
+chat 200 /v1/chat/completions either "$(printf 'some words %.0s' {1..600})"
+received llama-swap listed
+unload fresh
+
+# A translation drops nothing that would change the response.
+# refuses PATH MEMBERS REASON [MODEL]
+refuses() {
+	chat 400 "$1" "${4:-coder}" hi "$2,"
+	grep -q "not support $3" "$work/response" || fail "$(<"$work/response")"
+}
+refuses /api/chat '"tools": [{"function": {"name": "f"}}]' tools
+refuses /api/chat '"think": true' thinking
+refuses /api/generate '"prompt": "a", "context": [1]' context
+chat 200 /api/chat coder hi '"tools": [], "think": false,'
+chat 200 /api/generate coder hi '"prompt": "a", "context": [],'
+mock_set sglang '{"replies": [{"match": "STOP5", "status": 400,
+    "body": {"error": "stop: List should have at most 4 items"}}]}'
+options='"stop": ["a", "b", "c", "d", "STOP5"],' \
+    refuses /api/chat '"think": false' 'so many stop' base
+# Only the Ollama can honour this request, although its context is smaller.
+chat 200 /api/generate tiny hi \
+    "\"context\": [274], \"prompt\": \"$(printf 'some words %.0s' {1..120})\","
+grep -qi '^drover-backend: n1/ollama' "$work/head" || fail "$(<"$work/head")"
+unload tiny
 
 # An Ollama that has never loaded the model gets no long prompt, only a load.
 is_cold() {

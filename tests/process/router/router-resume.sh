@@ -108,6 +108,11 @@ has_work() {
 resumed() {
 	grep -c '"resumed":' "$work/state/access.log"
 }
+are_hashed() {
+	"$bin/droverstat" -1 -d "$work/run" -j -t fingerprint |
+	    jq -e '.tables.fingerprint | length == 3 and all(.weights != "")'
+}
+await 'the model files to be hashed' are_hashed
 # A backend can resume a response only if the router is already using it.
 for one in 0 1 2; do
 	await "a request on b$one" has_work "${ports[one]}"

@@ -36,7 +36,7 @@ counts() {
 real_install
 real_start llama-server 0
 llama=$real_url
-mock_server ollama ollama 0 other
+mock_server ollama ollama 0 other,big:cloud
 ollama=$mock_url
 mock_server vllm vllm 0 org/Big enable=/score slots=1
 found_cluster 'backends:' '  - name: llama' "    url: $llama" \
@@ -117,8 +117,27 @@ echo "the key must allow the selected model"
 key=$(ctl n1 key put narrow --models other 2>/dev/null)
 await "n2 to know the key" gives 403 /apply-template "{$talk}"
 expect 403 /completion '{"model": "any", "prompt": "a"}'
+no_match tiny "$work/body" || fail "the refusal names a hidden model"
 expect 403 /score '{"text_1": "a", "text_2": "b"}'
 expect 403 /v1/messages/count_tokens "{\"model\": \"tiny\", $talk}"
+
+echo "a cloud model needs the permission for hosted APIs, or a local caller"
+cloud="{\"model\": \"big:cloud\", $talk}"
+key=none
+expect 404 /v1/chat/completions "$cloud"
+entry=n1 expect '200 n1/ollama' /v1/chat/completions "$cloud"
+key=$(ctl n1 key put paying --hosted 2>/dev/null)
+await "n2 to know the key" gives '200 n1/ollama' /v1/chat/completions "$cloud"
+key=$(ctl n1 key put plain 2>/dev/null)
+await "n2 to know the key" gives 200 /api/tags
+expect 403 /v1/chat/completions "$cloud"
+# A copy of a cloud model has an ordinary name.
+mock_set ollama '{"replies": [{"match": "^GET /api/tags", "body": {"models":
+    [{"name": "other:latest", "remote_host": "https://ollama.com:443"}]}}]}'
+await "the copy to be refused" gives 403 /v1/chat/completions \
+    "{\"model\": \"other\", $talk}"
+expect 200 /api/tags
+no_match other "$work/body" || fail "the key's list has a cloud model"
 
 echo "a sole generic server may have a model that it does not list"
 mock_server generic openai 0 listed

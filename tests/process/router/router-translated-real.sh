@@ -33,7 +33,7 @@ says() {
 ollama list || fail 'ollama list failed'
 says '^tiny:latest'
 ollama ps || fail 'ollama ps failed'
-says '^tiny:latest.* 4096 .*Forever'
+says '^tiny:latest.* Unknown +4096 .*Forever'
 ollama show tiny || fail 'ollama show failed'
 says 'context length +4096'
 says '^ +completion'

@@ -190,7 +190,8 @@ python3 - "$work/all" "$(id -u $other)" "$(id -g $other)" >"$work/open" <<-'END'
 	    attempt("reads", os.open, path, os.O_RDONLY)
 	    attempt("writes", os.open, path, os.O_WRONLY)
 	END
-sed "s|$work/||; s|backend-[0-9a-f]*|backend-HASH|" "$work/open" |
+sed "s|$work/||; s|backend-[0-9a-f]*|backend-HASH|
+    s|[0-9]*-running|TIME-running|" "$work/open" |
     sort -u >"$work/reached"
 printf '%s\n' 'connects run/inner.sock' 'connects run/stores.sock' \
     'reads run/core.seg' \
@@ -198,6 +199,8 @@ printf '%s\n' 'connects run/inner.sock' 'connects run/stores.sock' \
     'reads run/lent/cluster/node.pem' 'reads run/lent/drover.conf' \
     'reads run/lent/router.crt' 'reads run/lent/router.key' \
     'reads run/router/router.seg' 'writes run/router/router.seg' \
+    {reads,writes}' run/router/router.step-key' \
+    {reads,writes}' state/usage-spool/TIME-running.json' \
     'writes state/access.log' |
     sort >"$work/expected"
 diff "$work/expected" "$work/reached" >"$work/reach.log" ||

@@ -7,8 +7,7 @@
 # not describe the server as down. No restart is proposed, because cancelling
 # the request is sufficient.
 #
-# Known limit: the alert names the caller but not its program, and the plan
-# restarts the server if cancelling the request does not help.
+# Known limit: the alert names the caller but not its program.
 
 # shellcheck disable=SC1091,SC2154
 . "$(dirname "$0")/../lib/library.sh"
@@ -31,5 +30,11 @@ observe 120 notified .
 expect 'an alert with the cause' notified 'novelist|max_tokens|n.predict'
 reject 'a report of a dead server' notified 'backend.(down|stuck)'
 reject 'a restart' proposed restart
+would_restart() {
+	local plan
+
+	plan=$(proposed recover) && droverctl -j plan "$plan" |
+	    jq -e 'any(.steps[]; .operation == "backend.restart")'
+}
+reject 'a plan that can restart the server' within 10 would_restart
 known_limit 'the alert names the program' notified novelist
-known_limit 'no plan can restart the server' ! within 10 proposed recover

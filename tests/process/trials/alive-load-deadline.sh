@@ -6,9 +6,6 @@
 #
 # Right outcome: an alert says that the load times out. No restart is proposed,
 # because the setting must be changed.
-#
-# Known limit: drover cannot distinguish a slow load from a hung one, so it
-# names the setting but still offers a restart.
 
 # shellcheck disable=SC1091,SC2154
 . "$(dirname "$0")/../lib/library.sh"
@@ -25,4 +22,4 @@ repeat notes 9 post notes/1.0 /api/generate "$body"
 observe 100 notified "$cause"
 expect 'the cause' notified "$cause"
 expect 'the setting' notified OLLAMA_LOAD_TIMEOUT
-known_limit 'no restart is proposed' ! within 20 proposed 'restart|recover'
+reject 'a restart' within 20 proposed 'restart|recover'

@@ -9,7 +9,6 @@
 # reported as truncated.  Unless drover prevents the truncation, the access log
 # marks every long prompt, a fault names the setting to change, and the operator
 # is notified within 20 s.  The server is not blamed.
-# Known limit: the fault is minor, so the receiver must ask for such faults.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
@@ -48,18 +47,13 @@ run_agents direct "$ollama"
 [ "$truncations" -gt 0 ] || fail 'Ollama did not truncate a prompt'
 agent_reset
 
-for name in default minor; do
-	touch "$work/$name.notified"
-	start "$name" python3 "$mock_program" webhook "$work/$name.port" \
-	    "$work/$name.notified"
-	await 'the receiver' test -s "$work/$name.port"
-done
+touch "$work/default.notified"
+start default python3 "$mock_program" webhook "$work/default.port" \
+    "$work/default.notified"
+await 'the receiver' test -s "$work/default.port"
 agent_server ollama 11434 OLLAMA_CONTEXT_LENGTH=4096
 agent_node notify: '  - name: operator' \
-    "    webhook: http://127.0.0.1:$(cat "$work/default.port")/" \
-    '  - name: minor' \
-    "    webhook: http://127.0.0.1:$(cat "$work/minor.port")/" \
-    '    severity: minor' '    delay: 0s'
+    "    webhook: http://127.0.0.1:$(cat "$work/default.port")/"
 run_agents drover "$router"
 stop_at=$((SECONDS + 20))
 expect 'a short chat completes' chat "$router" short 'Good morning'
@@ -86,8 +80,7 @@ if [ "$truncations" -gt 0 ]; then
 	    test "$(last_id "$long and (.truncated | not)")" = null
 	expect 'a fault names the setting' \
 	    output_has 'OLLAMA_CONTEXT_LENGTH\|num_ctx' droverctl -j faults
-	known_limit 'a default receiver is notified' is_notified default
-	expect 'a receiver of minor faults is notified' is_notified minor
+	expect 'a default receiver is notified' is_notified default
 fi
 expect 'the server is not blamed' server_not_blamed
 conclude

@@ -4,8 +4,6 @@
 # Source: github.com/ggml-org/llama.cpp, issue 21678;
 # github.com/mostlygeek/llama-swap, issues 19 and 588.
 # Right outcome: the second request waits, and both responses are complete.
-# Known limit: the first response is cut, as it is directly.  drover must then
-# report the interruption, or resume the response until the model ends it.
 . "$(dirname "$0")/../lib/library.sh"
 without_agents=yes . "$tests/lib/agent-library.sh"
 . "$tests/lib/shared-trial.sh"
@@ -17,14 +15,6 @@ body() {
 
 complete_stream() {
 	grep -q '"finish_reason": *"length"' "$work/$1.out"
-}
-
-# The resumed text is tokenized differently, so the scripted model
-# continues with its default sentence.
-is_reported_or_resumed() {
-	output_has interrupted droverctl trace first-drover && return
-	output_has resumed droverctl trace first-drover &&
-	    grep -q ' to the chat\.' "$work/first-drover.out"
 }
 
 # collide NAME URL
@@ -50,8 +40,6 @@ agent_node
 collide drover "$router"
 show_trace first-drover
 show_trace second-drover
-known_limit 'the first response is complete' complete_stream first-drover
-complete_stream first-drover ||
-    expect 'the cut response is reported or resumed' is_reported_or_resumed
+expect 'the first response is complete' complete_stream first-drover
 expect 'the second response is complete' complete_stream second-drover
 conclude

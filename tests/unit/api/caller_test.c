@@ -7,8 +7,8 @@
 #include "../collect/loop_await.h"
 #include "../loop_clock.h"
 #include "../suite.h"
-#include "api/rights.h"
-#include "api/route.h"
+#include "core/api/rights.h"
+#include "core/api/route.h"
 #include "fixture.h"
 
 #define NOW_MS	1000000

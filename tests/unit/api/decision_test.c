@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "api/server.h"
 #include "console/client/response/decision.h"
+#include "core/api/server.h"
 #include "detect/fault.h"
 #include "fixture.h"
 #include "lib/json_get.h"

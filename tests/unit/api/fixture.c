@@ -93,22 +93,6 @@ performed(void *context, const void *bytes, size_t length)
 	passed->done(passed->context, REPLY_OK, bytes, length);
 }
 
-static void
-answer_as_older(const struct fixture *fixture, api_passed *done,
-    void *done_context)
-{
-	const struct passed_response answer = { .reply = REPLY_OK,
-		.http = 200, .type = "application/json",
-		.body = fixture->older, .body_bytes = strlen(fixture->older) };
-	size_t length;
-	void *bytes;
-
-	CU_ASSERT_EQUAL_FATAL(passed_reply_encode(&answer, &bytes, &length),
-	    0);
-	done(done_context, REPLY_OK, bytes, length);
-	free(bytes);
-}
-
 /* Forward to the other fixture in this process, and wait for its response. */
 static void
 pass(void *context, enum api_scope scope, const void *bytes, size_t length,
@@ -121,8 +105,6 @@ pass(void *context, enum api_scope scope, const void *bytes, size_t length,
 	fixture->passed++;
 	if (fixture->unreachable != 0)
 		done(done_context, fixture->unreachable, NULL, 0);
-	else if (fixture->older != NULL)
-		answer_as_older(fixture, done, done_context);
 	else {
 		CU_ASSERT_EQUAL_FATAL(api_perform(fixture->leader->api,
 		    fixture->named == NULL ? "n3" : fixture->named,

@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <uv.h>
 
-#include "api/api.h"
-#include "api/passed.h"
+#include "core/api/api.h"
+#include "core/api/passed.h"
 #include "core/publish/publish.h"
 
 struct fixture {
@@ -36,7 +36,6 @@ struct fixture {
 	const char		*stranger; /* name of an untrusted node */
 	const char		*named;	/* our name; NULL means n3 */
 	enum reply		 unreachable; /* forwarding error, or 0 */
-	const char		*older;	/* older leader's response, or NULL */
 	unsigned int		 passed; /* requests forwarded */
 	unsigned int		 guessed; /* token guessing alerts */
 	unsigned int		 reloads; /* number of reloads */

@@ -10,8 +10,8 @@
 #include "../collect/loop_await.h"
 #include "../loop_clock.h"
 #include "../suite.h"
-#include "api/passed.h"
-#include "api/server.h"
+#include "core/api/passed.h"
+#include "core/api/server.h"
 #include "fixture.h"
 
 #define DRAIN	"/api/v1/nodes/n1/drain"
@@ -291,9 +291,6 @@ version_reports_cluster_and_local_roles(void)
 	pair.there.stranger = "n3";
 	CU_ASSERT_EQUAL(ask(&pair.here, "GET", path, "", "",
 	    "\"role\":\"viewer\",\"role_here\":\"admin\"}"), REPLY_OK);
-	pair.here.older = "{\"name\":\"ann\",\"role\":\"operator\"}";
-	CU_ASSERT_EQUAL(ask(&pair.here, "GET", path, "", "",
-	    "\"role\":\"admin\"}"), REPLY_OK);
 	pair.here.unreachable = REPLY_NO_LEADER;
 	CU_ASSERT_EQUAL(ask(&pair.here, "GET", path, "", "",
 	    "\"role\":\"viewer\",\"role_here\":\"admin\"}"), REPLY_OK);

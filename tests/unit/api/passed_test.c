@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "api/passed.h"
+#include "core/api/passed.h"
 
 static const struct peer ann = { .role = ROLE_ADMIN, .via = VIA_TOKEN,
 	.name = "ann", .origin = "2001:db8::7" };

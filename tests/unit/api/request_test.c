@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "api/request.h"
+#include "core/api/request.h"
 
 #define HOST	"Host: localhost\r\n"
 #define LINE	"GET /api/v1/health HTTP/1.1\r\n"

@@ -6,7 +6,7 @@
 #include "../collect/loop_await.h"
 #include "../rules/level.h"
 #include "../suite.h"
-#include "api/server.h"
+#include "core/api/server.h"
 #include "fixture.h"
 
 static const struct peer root = { .role = ROLE_ADMIN, .via = VIA_LOCAL,

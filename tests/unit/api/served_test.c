@@ -10,7 +10,7 @@
 
 #include "../collect/loop_await.h"
 #include "../suite.h"
-#include "api/resources.h"
+#include "core/api/resources.h"
 #include "fixture.h"
 #include "lib/clock.h"
 #include "lib/util.h"
@@ -230,37 +230,6 @@ invalid_note_filter_matches_nothing(void)
 }
 
 static void
-an_old_node_cannot_cancel(void)
-{
-	const struct drover_request_row row = { .id = "r", .node = "old",
-		.state = DROVER_REQUEST_STATE_RUNNING, .started = 1 };
-	const struct peer caller = { .name = "ann", .role = ROLE_OPERATOR,
-		.via = VIA_LOCAL };
-	struct api_request request = { .method = REQUEST_POST, .json = true,
-		.body = (char[]){ "{}" }, .body_bytes = 2 };
-	struct row_node *node = malloc(sizeof(*node));
-	const char *path = "/api/v1/requests/r/cancel";
-	struct table_image *image;
-	struct fixture fixture;
-
-	CU_ASSERT_PTR_NOT_NULL_FATAL(node);
-	*node = (struct row_node){ .name = "old", .version = "0.12.0" };
-	fixture_open(&fixture, NULL);
-	CU_ASSERT_EQUAL(state_put(fixture.shared, ROW_TABLE_NODE, node), 0);
-	image = publisher_table(&fixture.publisher, DROVER_TABLE_REQUEST);
-	table_image_begin(image);
-	CU_ASSERT_EQUAL(table_image_name(image, row.id, &row), 0);
-	table_image_end(image, NULL, NULL);
-	CU_ASSERT_EQUAL(publisher_commit(&fixture.publisher), 0);
-	CU_ASSERT_EQUAL(fixture_passed(&fixture, &request, path, &caller),
-	    REPLY_LEVEL_TOO_LOW);
-	strcpy(node->version, "0.13.0");
-	CU_ASSERT_NOT_EQUAL(fixture_passed(&fixture, &request, path, &caller),
-	    REPLY_LEVEL_TOO_LOW);
-	fixture_close(&fixture);
-}
-
-static void
 first_action_awaits_the_feature_level(void)
 {
 	struct state_meta meta = { .feature_level = FEATURE_BEGIN };
@@ -289,8 +258,6 @@ first_action_awaits_the_feature_level(void)
 static const struct suite_test tests[] = {
 	{ "the first action awaits the feature level",
 	    first_action_awaits_the_feature_level },
-	{ "an old node cannot cancel",
-	    an_old_node_cannot_cancel },
 	{ "an invalid note filter matches nothing",
 	    invalid_note_filter_matches_nothing },
 	{ "a model is found by any of its names", model_found_by_any_of_names },

@@ -19,9 +19,9 @@
 #include "../collect/loop_await.h"
 #include "../loop_clock.h"
 #include "../suite.h"
-#include "api/peer.h"
-#include "api/route.h"
-#include "api/server.h"
+#include "core/api/peer.h"
+#include "core/api/route.h"
+#include "core/api/server.h"
 #include "fixture.h"
 #include "lib/util.h"
 

@@ -1,7 +1,7 @@
 /* Test the failure risks that are derived from the fault history. */
 #include <stdlib.h>
 
-#include "capacity/failure_risk.h"
+#include "core/capacity/failure_risk.h"
 #include "detect/fault.h"
 #include "lib/json_get.h"
 #include "lib/str.h"

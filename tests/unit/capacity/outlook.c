@@ -2,10 +2,11 @@
 #include <errno.h>
 #include <math.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "capacity.h"
-#include "capacity/outlook.h"
+#include "core/capacity/outlook.h"
 #include "store/history.h"
 #include "store/series_header.h"
 #include "tests/unit/capacity/recorded.h"
@@ -230,7 +231,36 @@ unlisted_limits_counted_for_each_resource(void)
 	json_decref(response);
 }
 
+static double
+forecast_in(const char *zone, int hour)
+{
+	setenv("TZ", zone, 1);
+	tzset();
+	look();
+	return outlook->parts[OUTLOOK_SLOTS].cluster.forecast.value[hour].
+	    expected;
+}
+
+static void
+pattern_follows_local_clock(void)
+{
+	double later;
+
+	record(&(struct recorded){ "n1", 16, 0, 2, 0, 30, 0 }, 1);
+	/* At this time of day, the load rises by 0.2 slots in an hour. */
+	later = forecast_in("UTC0", 97);
+	/* Summer time began just now, or begins tomorrow. */
+	CU_ASSERT_DOUBLE_EQUAL(forecast_in("AAA0BBB,J324/23,J365", 96), later,
+	    0.08);
+	CU_ASSERT_DOUBLE_EQUAL(forecast_in("AAA0BBB,J326,J365", 96), later,
+	    0.08);
+	CU_ASSERT(forecast_in("UTC0", 96) < later - 0.16);
+	finish();
+}
+
 static const struct suite_test tests[] = {
+	{ "the pattern follows the local clock",
+	    pattern_follows_local_clock },
 	{ "unlisted limits are counted for each resource",
 	    unlisted_limits_counted_for_each_resource },
 	{"hourly values match librrd", hourly_values_match_librrd},

@@ -2,7 +2,7 @@
 #ifndef DROVER_TESTS_CAPACITY_RECORDED_H
 #define DROVER_TESTS_CAPACITY_RECORDED_H
 
-#include "capacity/outlook.h"
+#include "core/capacity/outlook.h"
 
 /* 2026-11-21 00:12:07 UTC */
 #define RECORDED_NOW_S	INT64_C(1795219927)

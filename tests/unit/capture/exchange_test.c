@@ -75,9 +75,10 @@ a_stream_is_listed_and_measured(void)
 	stream(TAP_TOKEN("b"));
 	tap_wait(&tap, 250);
 	stream(TAP_TOKEN("c"));
+	stream(TAP_TOKEN("d"));
 	tap_wait(&tap, 500);
-	CU_ASSERT_EQUAL(running->output_tokens, 3);
-	CU_ASSERT_DOUBLE_EQUAL(running->speed, 4, 1e-6);
+	CU_ASSERT_EQUAL(running->output_tokens, 4);
+	CU_ASSERT_DOUBLE_EQUAL(running->speed, 6, 1e-6);
 	stream(TAP_DONE);
 	stream("");
 	expect(REPORT_SERVED, 200);
@@ -86,7 +87,8 @@ a_stream_is_listed_and_measured(void)
 	CU_ASSERT_EQUAL(ended->first_token_ms, 1000);
 	CU_ASSERT_EQUAL(ended->duration_ms, 2000);
 	CU_ASSERT_EQUAL(ended->prompt_tokens, 21);
-	CU_ASSERT_DOUBLE_EQUAL(ended->speed, 5, 1e-3);
+	/* The server reports only three tokens, which give no speed. */
+	CU_ASSERT(ended->generation_ms == 600 && isnan(ended->speed));
 	CU_ASSERT(ended->is_complete && !ended->is_estimated);
 	CU_ASSERT_EQUAL(tap_wait(&tap, 1000), -1);
 	CU_ASSERT_EQUAL(tap.running_count, 0);

@@ -25,7 +25,7 @@ hosts_parsed_with_and_without_port(void)
 	};
 	static const char *const wrong[] = { "", ":9000", "n1:", "n1:0",
 		"n1:65536", "n1:http", "n1:123456", "[::1", "[]:1", "[::1]x",
-		"[::1]:" };
+		"[::1]:", "[n1]:1", "a b:1", "[::1%]:1", "n1:+1", "::g" };
 	struct address_host host;
 	size_t i;
 

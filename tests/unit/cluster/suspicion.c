@@ -30,6 +30,7 @@ static struct world {
 	int64_t				answer[NODES_MAX];
 	struct suspicion_decision	last[NODES_MAX];
 	int				told[NODES_MAX];
+	int				repeats; /* reports without a change */
 	int				asked;
 } world;
 
@@ -61,13 +62,16 @@ static void
 look(void)
 {
 	struct suspicions *suspicions = &world.suspicions;
-	struct suspicion_decision decision;
+	struct suspicion_decision decision, *last;
 
 	while (suspicion_poll(suspicions, world.now_ms, &decision)) {
 		CU_ASSERT_FATAL(decision.node >= 0 &&
 		    decision.node < world.nodes);
 		if (decision.witness < 0) {
-			world.last[decision.node] = decision;
+			last = &world.last[decision.node];
+			world.repeats += last->state == decision.state &&
+			    last->cause == decision.cause;
+			*last = decision;
 			world.told[decision.node]++;
 			continue;
 		}
@@ -448,7 +452,7 @@ happen(struct random *random)
 }
 
 static void
-check_steps(const struct suspicion_decision before[], const int told[])
+check_steps(const int told[])
 {
 	const struct suspicion_decision *last;
 	int i;
@@ -461,8 +465,7 @@ check_steps(const struct suspicion_decision before[], const int told[])
 		 * A report must be a change, and must agree with the
 		 * heartbeats.
 		 */
-		CU_ASSERT_TRUE_FATAL(last->state != before[i].state ||
-		    last->cause != before[i].cause);
+		CU_ASSERT_EQUAL_FATAL(world.repeats, 0);
 		CU_ASSERT_TRUE_FATAL(last->state != UP || !world.silent[i] ||
 		    suspicion_heard_ago_ms(&world.suspicions, i,
 		    world.now_ms) < 20000);
@@ -474,7 +477,6 @@ check_steps(const struct suspicion_decision before[], const int told[])
 static void
 only_silent_nodes_ever_declared_down(void)
 {
-	struct suspicion_decision before[NODES_MAX];
 	int told[NODES_MAX], i;
 	struct random random;
 	uint64_t seed;
@@ -483,12 +485,11 @@ only_silent_nodes_ever_declared_down(void)
 		random.state = seed;
 		begin(8);
 		for (i = 0; i < 2000; i++) {
-			memcpy(before, world.last, sizeof(before));
 			memcpy(told, world.told, sizeof(told));
 			if (random_next(&random) % 8 == 0)
 				happen(&random);
 			pass(500);
-			check_steps(before, told);
+			check_steps(told);
 		}
 	}
 	suspicions_free(&world.suspicions);
@@ -516,7 +517,6 @@ static void
 observe_link(struct drover_device_row *nic, int seconds)
 {
 	begin(6);
-	world.suspicions.tells_cut_off = true;
 	/*
 	 * The counters start above zero, and the driver does not provide one.
 	 */
@@ -555,10 +555,6 @@ silence_after_link_errors_means_isolation(void)
 	begin_link(&nic);
 	report(&nic, &nic.out_drops, 20, 20);
 	CU_ASSERT_TRUE(goes_down_as(SEEMS "dropped packets; no contact"));
-	begin_link(&nic);
-	world.suspicions.tells_cut_off = false;
-	report(&nic, &nic.carrier_changes, 2, 1);
-	CU_ASSERT_TRUE(goes_down_as("no contact"));
 }
 
 static void

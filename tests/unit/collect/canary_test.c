@@ -12,6 +12,7 @@
 #include "../suite.h"
 #include "collect/backend.h"
 #include "collect/canary.h"
+#include "http/http_url.h"
 #include "loop_await.h"
 #include "mock_server.h"
 
@@ -267,6 +268,31 @@ error_response_is_reported(void)
 	AWAIT_OUTCOME(&bench, FAILED);
 	CU_ASSERT_STRING_EQUAL(bench.status.canary_error,
 	    "HTTP status 504 (Gateway Timeout)");
+	bench_close(&bench);
+}
+
+static void
+passing_error_does_not_end_probes(void)
+{
+	const struct canary_question question = { .model = "tiny", .id = "tiny",
+		.kind = DROVER_BACKEND_KIND_LLAMA_SERVER, .identifies = true };
+	struct canary *canary;
+	struct http_url url;
+	struct bench bench;
+
+	bench_open(&bench, DROVER_BACKEND_KIND_LLAMA_SERVER, 0);
+	CU_ASSERT_EQUAL_FATAL(http_url_parse(&url, mock_url(bench.mock)), 0);
+	CU_ASSERT_EQUAL_FATAL(canary_open(&canary, &bench.loop, &url), 0);
+	for (int i = 0; i < 2; i++) {
+		mock_json(bench.mock, POST, i == 0 ? 500 : 200, SAID);
+		loop_clock_now_ns += CANARY_PAUSE_MS * INT64_C(1000000);
+		uv_update_time(&bench.loop);
+		CU_ASSERT_EQUAL(canary_ask(canary, &question, LOOP_GUARD_MS),
+		    0);
+		AWAIT(&bench.loop, !canary_is_pending(canary));
+	}
+	CU_ASSERT_PTR_NOT_NULL(strstr(mock_posted(bench.mock), "logprobs"));
+	canary_close(canary);
 	bench_close(&bench);
 }
 
@@ -533,6 +559,8 @@ static const struct suite_test tests[] = {
 	{ "an embedding model is asked for an embedding",
 	    embedding_model_is_asked_for_an_embedding },
 	{ "an error response is reported", error_response_is_reported },
+	{ "a passing error does not end the probes",
+	    passing_error_does_not_end_probes },
 	{ "no canary is sent when disabled", no_canary_sent_when_disabled },
 	{ "a canary keeps Ollama's context and keep-alive",
 	    canary_keeps_ollama_context_and_keep_alive },

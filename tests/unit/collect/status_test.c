@@ -361,6 +361,38 @@ test_idle_llama_server_changes_its_model(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+static void
+test_sleep_is_noticed_at_the_next_poll(void)
+{
+	struct backend_status status;
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+	size_t asked;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	mock_json(mock, "/health", 200, "{\"status\":\"ok\"}");
+	mock_json(mock, "/props", 200, "{\"is_sleeping\":false}");
+	mock_json(mock, "/v1/models", 200, "{\"data\":[{\"id\":\"a\"}]}");
+	watch = watch_idle(&loop, mock, DROVER_BACKEND_KIND_LLAMA_SERVER);
+	AWAIT(&loop, lists_only(watch, "a"));
+	mock_json(mock, "/props", 200, "{\"is_sleeping\":true}");
+	mock_json(mock, "/v1/models", 200, "{\"data\":[{\"id\":\"b\"}]}");
+	asked = count_llama_polls(mock);
+	skip_to_next_poll();
+	AWAIT(&loop, count_llama_polls(mock) > asked);
+	CU_ASSERT_EQUAL(mock_asked(mock, "/props"), 2);
+	/* A change of /props also causes the list to be read again. */
+	AWAIT(&loop, lists_only(watch, "b"));
+	backend_watch_status(watch, &status);
+	CU_ASSERT_EQUAL(status.models[0].state, DROVER_MODEL_STATE_STORED);
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static bool
 serves(struct backend_watch *watch, const char *model)
 {
@@ -610,6 +642,8 @@ static const struct suite_test tests[] = {
 	    test_sending_llama_server_keeps_its_interval },
 	{ "a swap at the end of a use is followed",
 	    test_swap_at_the_end_of_a_use_is_followed },
+	{ "sleep is noticed at the next poll",
+	    test_sleep_is_noticed_at_the_next_poll },
 	{ "an idle llama-server can change its model",
 	    test_idle_llama_server_changes_its_model },
 	{ "an idle server is polled fully after a late response",

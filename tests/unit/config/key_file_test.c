@@ -63,31 +63,36 @@ invalid_key_reported_and_not_sent(void)
 }
 
 static void
-encodings_and_labels_are_understood(void)
+other_encodings_and_labels_are_refused(void)
 {
-#define FORM(text)	{ text, sizeof(text) - 1 }
+#define FORM(text, error)	{ text, sizeof(text) - 1, error }
 	static const struct {
 		const char	*text;
 		size_t		 length;
+		int		 error;
 	} forms[] = {
-		FORM("\xef\xbb\xbfsk\r\n"), FORM("\xff\xfes\0k\0\r\0\n\0"),
-		FORM("\xfe\xff\0s\0k"), FORM("Bearer sk\n"), FORM("\"sk\" \n"),
-		FORM("export OPENAI_API_KEY='sk'\n"),
-		FORM("AI21_API_KEY=sk\n"),
+		FORM("\xef\xbb\xbfsk\r\n", 0), FORM("sk caf\xc3\xa9", 0),
+		FORM("\xff\xfes\0k\0\r\0\n\0", -EILSEQ),
+		FORM("\xfe\xff\0s\0k", -EILSEQ), FORM("s\0k\0", -EILSEQ),
+		FORM("sk caf\xe9", -EILSEQ), FORM("Bearer sk\n", -EBADMSG),
+		FORM("\"sk\" \n", -EBADMSG), FORM("AI21_API_KEY=sk", -EBADMSG),
+		FORM("bearer sk", -EBADMSG), FORM("api_key=sk", -EBADMSG),
+		FORM("Authorization: Bearer sk", -EBADMSG),
+		FORM("API_KEY: sk", -EBADMSG),
+		FORM("export OPENAI_API_KEY='sk'\n", -EBADMSG),
 	};
 	char key[KEY_FILE_BYTES];
 
 	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
 		CU_ASSERT_EQUAL(read_text(forms[i].text, forms[i].length, key),
-		    0);
-		CU_ASSERT_STRING_EQUAL(key, "sk");
+		    forms[i].error);
+		CU_ASSERT_STRING_EQUAL(key, forms[i].error == 0 ? "sk" : "");
 	}
-	CU_ASSERT_EQUAL(read_text("s\0k\0", 4, key), -EBADMSG);
 }
 
 static const struct suite_test tests[] = {
-	{ "encodings and labels are understood",
-	    encodings_and_labels_are_understood },
+	{ "other encodings and labels are refused",
+	    other_encodings_and_labels_are_refused },
 	{ "the first word is the key", the_first_word_is_the_key },
 	{ "an invalid key is reported and not sent",
 	    invalid_key_reported_and_not_sent },

@@ -79,7 +79,7 @@ every_type_reaches_its_field(void)
 	    "    kind: llama-server\n"
 	    "recovery: {max_retries: 0, initial_backoff: 10ms}\n"
 	    "fault_tolerance:\n"
-	    "    recovery_timeout: 29m60s\n"
+	    "    redundancy: {update_interval: 29m60s}\n"
 	    "    predictive_detection: {threshold: 12.5%}\n");
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(config);
@@ -100,7 +100,8 @@ every_type_reaches_its_field(void)
 	    CONFIG_BACKEND_LLAMA_SERVER);
 	CU_ASSERT_EQUAL(config->recovery.max_retries, 0);
 	CU_ASSERT_EQUAL(config->recovery.initial_backoff_ms, 10);
-	CU_ASSERT_EQUAL(config->fault_tolerance.recovery_timeout_ms, 1800000);
+	CU_ASSERT_EQUAL(config->fault_tolerance.redundancy.update_interval_ms,
+	    1800000);
 	CU_ASSERT_EQUAL(config->fault_tolerance.predictive_detection.threshold,
 	    0.125);
 	config_free(config);
@@ -113,11 +114,11 @@ invalid_values_report_position_and_range(void)
 	    "test:2:15: collect.interval: \"5\" has no unit; allowed: a "
 	    "duration from 100ms to 1m\ntest:3:10: collect.gpu: \"on\" is not "
 	    "a valid choice; allowed: one of auto, off, all\n");
-	expect("fault_tolerance: {retry_attempts: 11, max_retries: 0}\n",
+	expect("fault_tolerance: {retry_attempts: 11, replication_factor: 6}\n",
 	    "test:1:35: fault_tolerance.retry_attempts: \"11\" is too large; "
 	    "allowed: a whole number from 1 to 10\n"
-	    "test:1:52: fault_tolerance.max_retries: \"0\" is too small; "
-	    "allowed: a whole number from 1 to 20\n");
+	    "test:1:59: fault_tolerance.replication_factor: \"6\" is too "
+	    "large; allowed: a whole number from 0 to 5\n");
 	expect("store: {size: 2}\n", "test:1:15: store.size: \"2\" has no "
 	    "unit; allowed: a size from 256MiB to 1TiB, or 0B for no limit\n");
 	expect("backend: {discover: maybe}\n",
@@ -178,8 +179,7 @@ unknown_keys_get_suggestion(void)
 	    "  {gpu: {lost: true}}}}\n",
 	    "test:2:4: unknown key \"gpu\" in fault_tolerance."
 	    "predictive_detection.promote; allowed: disk_full, node_mem, "
-	    "gpu_mem, gpu_thermal, gpu_lost, backend_slow, net_flap, "
-	    "node_down\n");
+	    "gpu_mem, gpu_thermal, backend_slow, net_flap\n");
 	expect("log: {colour: red}\n",
 	    "test:1:7: unknown key \"colour\" in log; allowed: level, "
 	    "target\n");
@@ -412,10 +412,11 @@ listener_needs_address_and_port(void)
 		{ "node1:8443", "does not begin with an IP address" },
 		{ "10.0.0.256:8443", "does not begin with an IP address" },
 		{ "10.0.0.1", "has no port" },
-		{ "10.0.0.1:", "has no port" },
+		{ "10.0.0.1:", "needs a port from 1 to 65535" },
 		{ "10.0.0.1:0", "needs a port from 1 to 65535" },
 		{ "10.0.0.1:65536", "needs a port from 1 to 65535" },
-		{ "10.0.0.1/8:1", "contains more than an address and a port" },
+		{ "10.0.0.1/8:1", "has something other than a port after its "
+		    "host" },
 		{ "[::1]", "has no port" },
 		{ "[10.0.0.1]:1", "has no IPv6 address in its brackets" },
 		{ "::1:8443", "has an IPv6 address without brackets" },
@@ -590,8 +591,8 @@ constraints_between_values_checked(void)
 	expect("fault_tolerance:\n    self_healing:\n"
 	    "        monitoring_interval: 20s\n", "");
 	expect("fault_tolerance:\n    self_healing:\n"
-	    "        monitoring_interval: 25s\n",
-	    "test:3:30: fault_tolerance.self_healing.healing_interval: 1m is "
+	    "        monitoring_interval: 25s\n        healing_interval: 1m\n",
+	    "test:4:27: fault_tolerance.self_healing.healing_interval: 1m is "
 	    "less than 3 times fault_tolerance.self_healing."
 	    "monitoring_interval, which is 25s; allowed: at least 1m15s, "
 	    "because the outcome must be known before the next repair\n");
@@ -605,11 +606,54 @@ constraints_between_values_checked(void)
 	    "healing_interval, which is 2m; allowed: at least 20m, because "
 	    "adapting faster than healing works would oscillate\n");
 	expect("fault_tolerance: {predictive_detection: {prediction_interval: "
-	    "61s}}\n",
+	    "61s}, self_healing: {healing_interval: 1m}}\n",
 	    "test:1:63: fault_tolerance.predictive_detection."
 	    "prediction_interval: 1m1s is more than fault_tolerance."
 	    "self_healing.healing_interval, which is 1m; allowed: at most "
 	    "1m, because each round needs a fresh prediction\n");
+}
+
+/* Check which parameters the upgrade's check names, in the file's order. */
+static void
+expect_former(const char *text, const char *first, const char *second)
+{
+	struct config_errors errors = { .upgrades = true };
+	const char *named[] = { first, second, NULL };
+	struct config *config;
+
+	(void)config_load_text(&config, "test", text, strlen(text), &errors);
+	CU_ASSERT_EQUAL_FATAL(errors.count,
+	    (size_t)(first != NULL) + (second != NULL));
+	for (size_t i = 0; i < errors.count && named[i] != NULL; i++)
+		CU_ASSERT_PTR_NOT_NULL(strstr(errors.errors[i].text, named[i]));
+	config_errors_free(&errors);
+	config_free(config);
+	expect(text, "");
+}
+
+static void
+upgrade_names_values_whose_effect_changes(void)
+{
+	expect_former("", NULL, NULL);
+	expect_former("recovery: {max_retries: 4}", NULL, NULL);
+	expect_former("recovery: {max_retries: 5}\ndetection: {timeout: 10 s}",
+	    "test:1:25: recovery.max_retries: 5 was ignored",
+	    "test:2:22: detection.timeout: 10s was ignored");
+	expect_former("recovery: {initial_backoff: 1s}", "ignored", NULL);
+	expect_former("recovery: {maximum_backoff: 60s}", NULL, NULL);
+	expect_former("recovery: {maximum_backoff: 2m}",
+	    "2m implied recovery.initial_backoff: 1s", NULL);
+	expect_former("recovery: {initial_backoff: 1s, maximum_backoff: 2m}",
+	    NULL, NULL);
+	expect_former("fault_tolerance: {enabled: no}", "circuit_breaker",
+	    NULL);
+	expect_former("fault_tolerance: {self_healing: {healing_threshold: "
+	    "70%}, predictive_detection: {enabled: on}}", "0.7 was ignored",
+	    "promoted");
+	CU_ASSERT_TRUE(config_had_former_meanings("0.9.1"));
+	CU_ASSERT_TRUE(config_had_former_meanings("yes"));
+	CU_ASSERT_FALSE(config_had_former_meanings("0.19.0"));
+	CU_ASSERT_FALSE(config_had_former_meanings("0.100.0"));
 }
 
 static void
@@ -617,7 +661,7 @@ constraints_skip_rejected_values(void)
 {
 	expect("recovery: {initial_backoff: 2h, maximum_backoff: 20ms}\n",
 	    "test:1:29: recovery.initial_backoff: \"2h\" is too large; "
-	    "allowed: a duration from 10ms to 1h\n");
+	    "allowed: a duration from 0s to 1h\n");
 	expect("recovery: {initial_backoff: 30ms, maximum_backoff: 20ms}\n",
 	    "test:1:52: recovery.maximum_backoff: 20ms is less than "
 	    "recovery.initial_backoff, which is 30ms; allowed: at least 30ms, "
@@ -633,7 +677,7 @@ unreadable_files_reported(void)
 	int fd = mkstemp(path);
 
 	CU_ASSERT_FATAL(fd >= 0);
-	CU_ASSERT_EQUAL(ftruncate(fd, CONFIG_FILE_BYTES_MAX + 1), 0);
+	CU_ASSERT(dprintf(fd, "%*s", CONFIG_FILE_BYTES_MAX + 1, "") > 0);
 	close(fd);
 	CU_ASSERT_EQUAL(config_load(&config, path, &errors), -EFBIG);
 	CU_ASSERT_PTR_NULL(config);
@@ -663,6 +707,8 @@ long_list_reported_once(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "an upgrade names the values whose effect changes",
+	    upgrade_names_values_whose_effect_changes },
 	{ "an empty file gives the defaults", empty_file_gives_defaults },
 	{ "every type reaches its field", every_type_reaches_its_field },
 	{ "invalid values report position and range",

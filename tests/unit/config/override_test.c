@@ -13,6 +13,7 @@
 #define SETTINGS_MAX	8
 #define HEALING		"fault_tolerance.self_healing.healing_interval"
 #define MONITORING	"fault_tolerance.self_healing.monitoring_interval"
+#define SENSITIVITY	"detection.anomaly_sensitivity"
 #define WINDOW		"fault_tolerance.predictive_detection.window_size"
 
 /* Apply the settings, and check that the errors are exactly these lines. */
@@ -40,18 +41,20 @@ override(struct config *config, struct config_setting *settings,
 static void
 setting_overrides_file(void)
 {
-	struct config *config = load("collect: {interval: 2s}\n");
+	struct config *config = load("backend: {probe_timeout: 2s}\n");
 	struct config_setting settings[] = {
-		{ .path = "collect.interval", .value = "500ms", .who = "a" },
-		{ .path = "log.level", .value = "debug", .who = "b" },
+		{ .path = "backend.probe_timeout", .value = "500ms",
+		    .who = "a" },
+		{ .path = SENSITIVITY, .value = "high", .who = "b" },
 		{ .path = "fault_tolerance.enabled", .value = "no",
 		    .who = "c" },
 	};
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(config);
 	CU_ASSERT_EQUAL(override(config, settings, 3, ""), 0);
-	CU_ASSERT_EQUAL(config->collect.interval_ms, 500);
-	CU_ASSERT_EQUAL(config->log.level, CONFIG_LOG_DEBUG);
+	CU_ASSERT_EQUAL(config->backend.probe_timeout_ms, 500);
+	CU_ASSERT_EQUAL(config->detection.anomaly_sensitivity,
+	    CONFIG_SENSITIVITY_HIGH);
 	CU_ASSERT_FALSE(config->fault_tolerance.enabled);
 	CU_ASSERT_EQUAL(settings[0].fit, CONFIG_FITS);
 	config_free(config);
@@ -103,11 +106,11 @@ unknown_settings_get_suggestion(void)
 	refused("collect.interval.x", "1s", CONFIG_UNKNOWN,
 	    "setting collect.interval.x = 1s (by alice): unknown key "
 	    "\"interval.x\" in collect; did you mean \"interval\"?\n");
-	refused("fault_tolerance.predictive_detection.promote.gpu.lost", "true",
+	refused("fault_tolerance.predictive_detection.promote.gpu.mem", "true",
 	    CONFIG_UNKNOWN, "setting fault_tolerance.predictive_detection."
-	    "promote.gpu.lost = true (by alice): unknown key \"gpu.lost\" in "
+	    "promote.gpu.mem = true (by alice): unknown key \"gpu.mem\" in "
 	    "fault_tolerance.predictive_detection.promote; did you mean "
-	    "\"gpu_lost\"?\n");
+	    "\"gpu_mem\"?\n");
 	refused("log.", "1s", CONFIG_UNKNOWN,
 	    "setting log. = 1s (by alice): unknown key \"\" in log; allowed: "
 	    "level, target\n");
@@ -180,25 +183,25 @@ programs_cannot_be_set(void)
 static void
 invalid_values_report_allowed_range(void)
 {
-	refused("collect.interval", "3y", CONFIG_UNFIT,
-	    "setting collect.interval = 3y (by alice): \"3y\" has an unknown "
-	    "unit; allowed: a duration from 100ms to 1m\n");
-	refused("log.level", "loud\nand more", CONFIG_UNFIT,
-	    "setting log.level = loud?and more (by alice): \"loud\\x0aand "
-	    "more\" is not a valid choice; allowed: one of warning, info, "
-	    "debug\n");
+	refused("checks.interval", "3y", CONFIG_UNFIT,
+	    "setting checks.interval = 3y (by alice): \"3y\" has an unknown "
+	    "unit; allowed: a duration from 1s to 1d\n");
+	refused(SENSITIVITY, "loud\nand more", CONFIG_UNFIT,
+	    "setting " SENSITIVITY " = loud?and more (by alice): "
+	    "\"loud\\x0aand more\" is not a valid choice; allowed: one of "
+	    "low, normal, high\n");
 }
 
 static void
 error_omits_unknown_author(void)
 {
 	struct config *config = load("");
-	struct config_setting setting = { .path = "log.level", .value = "x",
+	struct config_setting setting = { .path = SENSITIVITY, .value = "x",
 		.who = "" };
 
-	CU_ASSERT_EQUAL(override(config, &setting, 1, "setting log.level = "
-	    "x: \"x\" is not a valid choice; allowed: one of warning, info, "
-	    "debug\n"), -EINVAL);
+	CU_ASSERT_EQUAL(override(config, &setting, 1, "setting " SENSITIVITY
+	    " = x: \"x\" is not a valid choice; allowed: one of low, normal, "
+	    "high\n"), -EINVAL);
 	config_free(config);
 }
 
@@ -209,7 +212,8 @@ constraints_span_settings_and_file(void)
 	    "    self_healing: {monitoring_interval: 20s}\n");
 	struct config_setting settings[] = {
 		{ .path = HEALING, .value = "50s", .who = "alice" },
-		{ .path = "collect.interval", .value = "5s", .who = "bob" },
+		{ .path = "backend.probe_timeout", .value = "5s",
+		    .who = "bob" },
 	};
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(config);
@@ -220,8 +224,8 @@ constraints_span_settings_and_file(void)
 	CU_ASSERT_EQUAL(settings[0].fit, CONFIG_UNFIT);
 	CU_ASSERT_EQUAL(settings[1].fit, CONFIG_FITS);
 	CU_ASSERT_EQUAL(config->fault_tolerance.self_healing.
-	    healing_interval_ms, 60000);
-	CU_ASSERT_EQUAL(config->collect.interval_ms, 5000);
+	    healing_interval_ms, 0);
+	CU_ASSERT_EQUAL(config->backend.probe_timeout_ms, 5000);
 	config_free(config);
 }
 
@@ -284,7 +288,8 @@ static void
 dependents_of_skipped_setting_skipped(void)
 {
 	struct config *config = load("fault_tolerance:\n"
-	    "    self_healing: {healing_interval: 90s}\n"
+	    "    self_healing: {healing_interval: 90s,\n"
+	    "        monitoring_interval: 30s}\n"
 	    "    predictive_detection: {window_size: 5m}\n");
 	struct config_setting settings[] = {
 		{ .path = HEALING, .value = "50s", .who = "b" },
@@ -308,7 +313,8 @@ dependents_of_skipped_setting_skipped(void)
 static void
 last_setting_of_path_wins(void)
 {
-	struct config *config = load("");
+	struct config *config = load("fault_tolerance:\n"
+	    "    self_healing: {healing_interval: 1m}\n");
 	struct config_setting settings[] = {
 		{ .path = MONITORING, .value = "18s", .who = "a" },
 		{ .path = MONITORING, .value = "25s", .who = "b" },
@@ -328,8 +334,8 @@ normal_form_shows_each_setting_author(void)
 {
 	struct config *config = load("log: {level: debug}\n"), *again;
 	struct config_setting settings[] = {
-		{ .path = "collect.interval", .value = "1s", .who = "alice" },
-		{ .path = "log.level", .value = "info", .who = "a\nb\x80" },
+		{ .path = "checks.interval", .value = "1s", .who = "alice" },
+		{ .path = SENSITIVITY, .value = "low", .who = "a\nb\x80" },
 		{ .path = "backend.probe_interval", .value = "5s",
 		    .who = "" },
 	};
@@ -338,11 +344,11 @@ normal_form_shows_each_setting_author(void)
 	CU_ASSERT_EQUAL(override(config, settings, 3, ""), 0);
 	text = normal_form(config);
 	CU_ASSERT_PTR_NOT_NULL(strstr(text,
-	    "    interval: 1s  # set for all nodes by alice\n"));
+	    "    interval: 1s  # cluster setting by alice\n"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text,
-	    "    level: info  # set for all nodes by a?b?\n"));
+	    "    anomaly_sensitivity: low  # cluster setting by a?b?\n"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text,
-	    "    probe_interval: 5s  # set for all nodes\n"));
+	    "    probe_interval: 5s  # cluster setting\n"));
 	again = load(text);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(again);
 	CU_ASSERT_EQUAL(config_difference(config, again, NULL, NULL), 0);
@@ -356,7 +362,7 @@ author_marks_follow_live_parameters(void)
 {
 	struct config *config = load("node: {name: a}\n");
 	struct config *other = load("node: {name: b}\n");
-	struct config_setting setting = { .path = "collect.interval",
+	struct config_setting setting = { .path = "backend.probe_timeout",
 		.value = "5s", .who = "alice" };
 	char *text;
 
@@ -392,10 +398,8 @@ every_shared_parameter_can_be_set(void)
 		setting.value = config_parameters[i].value;
 		config = load("");
 		CU_ASSERT_EQUAL(override(config, &setting, 1, ""), 0);
-		/* Enabling prediction explicitly also promotes the models. */
-		if (strstr(path, ".predictive_detection.enable") == NULL)
-			CU_ASSERT_EQUAL(config_difference(defaults, config,
-			    NULL, NULL), 0);
+		CU_ASSERT_EQUAL(config_difference(defaults, config, NULL, NULL),
+		    0);
 		config_free(config);
 		set++;
 	}
@@ -420,25 +424,23 @@ setting_accepts_weeks(void)
 }
 
 static void
-enabling_prediction_keeps_flags_of_file(void)
+parameters_of_other_processes_cannot_be_set(void)
 {
-	struct config *config = load("fault_tolerance: {predictive_detection: "
-	    "{promote: {gpu_mem: false}}}\n");
-	struct config_setting setting = { .value = "true", .who = "a",
-		.path = "fault_tolerance.predictive_detection.enabled" };
-	const struct config_promote *promote;
+	static const char *const paths[] = { "router.queue_time", "log.level",
+		"collect.interval", "circuit_breaker.failure_threshold" };
+	char line[256];
 
-	CU_ASSERT_PTR_NOT_NULL_FATAL(config);
-	CU_ASSERT_EQUAL(override(config, &setting, 1, ""), 0);
-	promote = &config->fault_tolerance.predictive_detection.promote;
-	CU_ASSERT_FALSE(promote->gpu_mem);
-	CU_ASSERT_TRUE(promote->node_mem && promote->gpu_thermal);
-	config_free(config);
+	for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+		snprintf(line, sizeof(line), "setting %s = 2 (by alice): this "
+		    "parameter is specific to a node; set it in the "
+		    "configuration file of each node\n", paths[i]);
+		refused(paths[i], "2", CONFIG_NOT_LIVE, line);
+	}
 }
 
 static const struct suite_test tests[] = {
-	{ "enabling prediction keeps the flags of the file",
-	    enabling_prediction_keeps_flags_of_file },
+	{ "the parameters of other processes cannot be set",
+	    parameters_of_other_processes_cannot_be_set },
 	{ "a setting overrides the file", setting_overrides_file },
 	{ "a setting accepts weeks", setting_accepts_weeks },
 	{ "an empty settings list changes nothing",

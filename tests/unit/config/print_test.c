@@ -283,7 +283,7 @@ differences_give_path_values_and_effect_time(void)
 	CU_ASSERT_STRING_EQUAL(text,
 	    "collect.interval 2s>1m live\n"
 	    "collect.gpu off>auto restart\n"
-	    "fault_tolerance.redundancy.max_factor 5>7 live\n"
+	    "fault_tolerance.redundancy.max_factor 20>7 live\n"
 	    "backends[0].name a> live\n"
 	    "backends[0].url http://h:1> live\n"
 	    "backends[0].kind auto> live\n"
@@ -344,20 +344,6 @@ defaults_lie_within_their_bounds(void)
 	config_free(config);
 }
 
-/* These names are kept for compatibility with another system's files. */
-static void
-there_are_39_parameters_of_fault_tolerance(void)
-{
-	unsigned int count = 0;
-	size_t i;
-
-	for (i = 0; i < CONFIG_PARAMETERS; i++)
-		count += strncmp(config_parameters[i].section,
-		    "fault_tolerance", 15) == 0 &&
-		    strstr(config_parameters[i].section, ".promote") == NULL;
-	CU_ASSERT_EQUAL(count, 39);
-}
-
 static void
 check_prints_errors_and_count(void)
 {
@@ -382,11 +368,10 @@ check_prints_errors_and_count(void)
 }
 
 static void
-check_reports_ineffective_settings(void)
+check_refuses_removed_settings(void)
 {
 	char path[] = "/tmp/drover-config-XXXXXX", *text = NULL, want[256];
-	static const char file[] = "fault_tolerance: {retry_delay: 20s, "
-	    "retry_backoff: 2s}\ncircuit_breaker: {reset_timeout: 1m}\n";
+	static const char file[] = "fault_tolerance:\n  retry_delay: 20s\n";
 	int fd = mkstemp(path);
 	size_t size;
 	FILE *stream;
@@ -395,11 +380,11 @@ check_reports_ineffective_settings(void)
 	CU_ASSERT_EQUAL(write(fd, file, strlen(file)), strlen(file));
 	close(fd);
 	stream = open_memstream(&text, &size);
-	CU_ASSERT_EQUAL(config_command(path, false, false, stdout, stream), 0);
+	CU_ASSERT_EQUAL(config_command(path, false, false, stdout, stream), 1);
 	fclose(stream);
-	snprintf(want, sizeof(want), "fault_tolerance.retry_delay: 20s: "
-	    "this parameter has no effect\n%s: configuration OK\n", path);
-	CU_ASSERT_STRING_EQUAL(text, want);
+	snprintf(want, sizeof(want), "%s:2:3: unknown key \"retry_delay\"",
+	    path);
+	CU_ASSERT_PTR_EQUAL(strstr(text, want), text);
 	free(text);
 	unlink(path);
 }
@@ -506,12 +491,10 @@ static const struct suite_test tests[] = {
 	    constraints_link_alike_parameters },
 	{ "defaults lie within their bounds",
 	    defaults_lie_within_their_bounds },
-	{ "there are 39 parameters of fault tolerance",
-	    there_are_39_parameters_of_fault_tolerance },
 	{ "a check prints errors and their count",
 	    check_prints_errors_and_count },
-	{ "a check reports ineffective settings",
-	    check_reports_ineffective_settings },
+	{ "the check refuses a removed parameter, with its line",
+	    check_refuses_removed_settings },
 	{ "the example of the manual loads",
 	    the_example_of_the_manual_loads },
 	{ "a changed command names its public variables",

@@ -304,15 +304,15 @@ test_mismatch(void)
 	struct table_image transfers;
 
 	begin();
-	set_weights("a:latest", "n1", "d1", "aaa");
+	set_weights("a:latest", "n1", "d1", "aaaaaaa");
 	/* Neither another manifest nor unknown weights are a mismatch. */
-	set_weights("a:latest", "n2", "d2", "aaa");
+	set_weights("a:latest", "n2", "d2", "aaaaaaa");
 	set_weights("a:latest", "n3", "d3", "");
 	CU_ASSERT_STRING_EQUAL(finding(), "");
-	set_weights("a:latest", "n3", "d3", "aaa");
-	set_weights("a:latest", "n1", "d4", "bbb");
+	set_weights("a:latest", "n3", "d3", "aaaaaaa");
+	set_weights("a:latest", "n1", "d4", "bbbbbbb");
 	CU_ASSERT_STRING_EQUAL(finding(),
-	    "a:latest has the weights bbb here, but aaa on n2/b");
+	    "a:latest has the weights bbbbbbb here, but aaaaaaa on n2/b");
 	CU_ASSERT_STRING_EQUAL(availability.findings[0].node, "n1");
 	init_image(&transfers, DROVER_TABLE_TRANSFER);
 	availability.transfers = &transfers;
@@ -330,8 +330,8 @@ static void
 test_repair_backups_differ(void)
 {
 	begin();
-	set_weights("drover-repair:1", "n1", "d1", "aaa");
-	set_weights("drover-repair:1", "n2", "d2", "bbb");
+	set_weights("drover-repair:1", "n1", "d1", "aaaaaaa");
+	set_weights("drover-repair:1", "n2", "d2", "bbbbbbb");
 	CU_ASSERT_STRING_EQUAL(finding(), "");
 	end();
 }

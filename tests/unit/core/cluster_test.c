@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "api/passed.h"
+#include "core/api/passed.h"
 #include "core/core.h"
 #include "core/provider/provider.h"
 #include "lib/file.h"
@@ -485,25 +485,21 @@ leadership_transfer_request_audited(void)
 	end();
 }
 
-/* Older voters could not decode such an entry, even to reject it. */
 static void
-entries_unknown_to_older_voters_not_logged(void)
+entries_wait_for_the_previous_level(void)
 {
-	struct peer viewer = root;
 	int64_t applied;
 
 	begin();
-	viewer.role = ROLE_VIEWER;
 	CU_ASSERT_EQUAL(init("{\"name\":\"farm\"}"), REPLY_OK);
-	set_level(core.shared.current, FEATURE_REKEY - 1);
+	set_level(core.shared.current, FEATURE_PREVIOUS - 1);
 	applied = shared_applied(&core.shared);
-	CU_ASSERT_EQUAL(ask(&viewer, REQUEST_POST,
-	    "/api/v1/cluster/authority", "{}"), REPLY_ROLE);
 	CU_ASSERT_EQUAL(ask(&root, REQUEST_PUT, "/api/v1/nodes/n1/seat",
-	    "{\"seat\":\"member\"}"), REPLY_LEVEL_TOO_LOW);
+	    "{\"seat\":\"auto\"}"), REPLY_STARTING);
+	CU_ASSERT_EQUAL(shared_applied(&core.shared), applied);
+	set_level(core.shared.current, FEATURE_PREVIOUS);
 	CU_ASSERT_EQUAL(ask(&root, REQUEST_PUT, "/api/v1/nodes/n1/seat",
 	    "{\"seat\":\"auto\"}"), REPLY_UNCHANGED);
-	CU_ASSERT_EQUAL(shared_applied(&core.shared), applied + 1);
 	end();
 }
 
@@ -610,8 +606,8 @@ static const struct suite_test tests[] = {
 	{ "a sole voter stays leader", sole_voter_stays_leader },
 	{ "a leadership transfer request is audited",
 	    leadership_transfer_request_audited },
-	{ "entries unknown to older voters are not logged",
-	    entries_unknown_to_older_voters_not_logged },
+	{ "entries wait for the previous release's level",
+	    entries_wait_for_the_previous_level },
 	{ "a member without the CA key admits no node",
 	    member_without_ca_key_admits_no_node },
 	{ "a voter's name is protected if roles are assigned",

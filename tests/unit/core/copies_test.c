@@ -262,6 +262,9 @@ default_factor_applies_unless_route_sets_one(void)
 	/* replication_factor is an alias for default_factor. */
 	tolerance->redundancy.default_factor = 2;
 	CU_ASSERT_EQUAL(wanted_at("n2", copies) + wanted_at("n3", copies),
+	    1);
+	tolerance->redundancy.default_factor = 0;
+	CU_ASSERT_EQUAL(wanted_at("n2", copies) + wanted_at("n3", copies),
 	    0);
 	tolerance->replication_factor = 3;
 	CU_ASSERT_EQUAL(wanted_at("n2", copies) + wanted_at("n3", copies),
@@ -348,7 +351,32 @@ impossible_replicas_not_wanted(void)
 	end();
 }
 
+/* Otherwise the plan would fetch the registry's model of the same name. */
+static void
+replica_needs_a_source_on_another_node(void)
+{
+	struct drover_backend_row *row, second = { .node = "n1", .name = "two",
+		.kind = DROVER_BACKEND_KIND_OLLAMA,
+		.state = DROVER_BACKEND_STATE_UP };
+	struct copy_wanted copies[COPIES_MAX];
+
+	begin();
+	add_node("n1", "", 100 * GIB);
+	add_model("n1", "llama3:8b");
+	(void)table_image_name(&images[DROVER_TABLE_BACKEND], "two", &second);
+	CU_ASSERT_EQUAL(wanted_at("n1", copies), 0);
+	add_node("n2", "", 100 * GIB);
+	CU_ASSERT_EQUAL(wanted_at("n2", copies), 1);
+	TABLE_IMAGE_EACH(row, &images[DROVER_TABLE_BACKEND])
+		if (strcmp(row->node, "n1") == 0)
+			row->kind = DROVER_BACKEND_KIND_VLLM;
+	CU_ASSERT_EQUAL(wanted_at("n2", copies), 0);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a replica needs a source on another node",
+	    replica_needs_a_source_on_another_node },
 	{ "impossible replicas are not wanted",
 	    impossible_replicas_not_wanted },
 	{ "backends in the configuration are preferred",

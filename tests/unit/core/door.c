@@ -80,14 +80,12 @@ shared_propose(struct shared *shared, struct entry *entry,
     shared_done *done, void *context)
 {
 	struct proposal *proposal = &proposals[proposal_count];
-	struct downgraded_entry buffer;
 
 	if (proposal_count++ == PROPOSALS_MAX)
 		abort();
 	entry->version = ENTRY_VERSION;
 	entry->cluster_ms = entry->wall_ms = door.now_ms;
-	make_entry(downgrade_entry(door.state, entry, &buffer),
-	    &proposal->made);
+	make_entry(entry, &proposal->made);
 	proposal->member = (size_t)(shared - door.members);
 	proposal->done = done;
 	proposal->context = context;

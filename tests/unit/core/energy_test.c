@@ -26,8 +26,9 @@ static const struct core_services services = { .name = "n1", .config = &config,
 	.options = &(struct child_options){ .state_directory = directory },
 	.backends = &(struct backends){ .statuses = backends, .published = 2 },
 	.sample = &sample, .gpus = &gpus, .router = &router,
-	.published = published };
+	.published = published, .local_rows = published };
 static struct energy energy;
+static struct usage_range range;
 
 static void
 sample_at(int64_t second)
@@ -44,6 +45,7 @@ begin(void)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
 	snprintf(path, sizeof(path), "%s/usage-spool", directory);
 	CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
+	range = (struct usage_range){ USAGE_DAY, 0, INT32_MAX };
 	config.collect.interval_ms = 1000;
 	gpus.count = 3;
 	gpus.gpus[0].value[DEVICE_METRIC_power] = 3000;
@@ -90,8 +92,7 @@ make_report(double price)
 		(void)remove(files.gl_pathv[i]);
 	}
 	globfree(&files);
-	text = usage_report_rows(&db,
-	    &(struct usage_range){ USAGE_DAY, 0, INT32_MAX }, "key,model");
+	text = usage_report_rows(&db, &range, "key,model");
 	report = json_loads(text != NULL ? text : "", 0, NULL);
 	free(text);
 	usage_db_close(&db);
@@ -105,7 +106,9 @@ expect(size_t index, const char *key, const char *member, double value)
 	const json_t *row = json_array_get(report, index);
 
 	CU_ASSERT_STRING_EQUAL(json_get_text(row, "key"), key);
-	CU_ASSERT_DOUBLE_EQUAL(json_get_number(row, member), value, 1e-6);
+	/* Each share is stored in whole millijoules. */
+	CU_ASSERT_DOUBLE_EQUAL(json_get_number(row, member), value,
+	    value * 1e-4);
 }
 
 static void
@@ -185,13 +188,60 @@ energy_shares_rows_with_requests(void)
 		sample_at(second);
 	make_report(0);
 	CU_ASSERT_EQUAL(json_array_size(report), 150);
-	expect(149, "ann", "estimated_wh", 0.027);
+	expect(149, "ann", "estimated_wh", 4.0 / 150);
 	json_decref(report);
 	json_decref(records);
 	table_image_free(keys);
 }
 
+static void
+requests_on_the_cpu_get_no_energy(void)
+{
+	struct table_image *offloads = &published[DROVER_TABLE_OFFLOAD];
+
+	begin();
+	table_image_init(offloads, DROVER_TABLE_OFFLOAD,
+	    &segment_core_schema.tables[DROVER_TABLE_OFFLOAD]);
+	CU_ASSERT_EQUAL(table_image_name(offloads, "cpu",
+	    &(struct drover_offload_row){ .model = "cpu:latest",
+	    .backend = "local", .gpu_share = 0 }), 0);
+	(void)add_request("ann", 0, 4);
+	strcpy(add_request("bob", 0, 8)->model, "cpu");
+	/* This model has just been loaded, and has no row yet. */
+	backends[0].models = &(struct backend_model){ .name = "new:latest",
+	    .state = DROVER_MODEL_STATE_LOADED, .memory_gpu_bytes = 0 };
+	backends[0].model_count = 1;
+	strcpy(add_request("eve", 0, 8)->model, "new");
+	for (int64_t second = 1; second <= 8; second++)
+		sample_at(second);
+	make_report(0);
+	CU_ASSERT_EQUAL(json_array_size(report), 2);
+	expect(0, "(none)", "estimated_wh", 4);
+	expect(1, "ann", "estimated_wh", 4);
+	json_decref(report);
+	table_image_free(offloads);
+	backends[0].model_count = 0;
+}
+
+static void
+small_energy_is_reported_in_its_minute(void)
+{
+	begin();
+	gpus.count = 1;
+	gpus.gpus[0].value[DEVICE_METRIC_power] = 0.006;
+	for (int64_t second = 1; second <= 300; second++)
+		sample_at(second);
+	range = (struct usage_range){ USAGE_MINUTE, START_S / 60 + 2,
+		START_S / 60 + 2 };
+	make_report(0.32);
+	expect(0, "(none)", "estimated_wh", 1e-4);
+	expect(0, "(none)", "estimated_cost", 3.2e-8);
+	json_decref(report);
+}
+
 static const struct suite_test tests[] = {
+	{ "a small energy is reported in its minute",
+	    small_energy_is_reported_in_its_minute },
 	{ "energy is divided by running time", energy_follows_running_time },
 	{ "a suspend or a step of the clock adds no energy",
 	    gaps_add_no_energy },
@@ -199,6 +249,8 @@ static const struct suite_test tests[] = {
 	    recent_requests_replace_lost_ones },
 	{ "an API key's energy is added to the rows of its requests",
 	    energy_shares_rows_with_requests },
+	{ "requests on the CPU get no energy",
+	    requests_on_the_cpu_get_no_energy },
 };
 
 SUITE_MAIN("energy", tests)

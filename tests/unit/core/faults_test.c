@@ -38,7 +38,7 @@ begin(void)
 
 	faults = faults_new("n1");
 	watch = reconcile_new("n1", NULL);
-	state = state_new();
+	state = state_of_level(FEATURE_NEWEST);
 	CU_ASSERT_TRUE_FATAL(faults != NULL && watch != NULL &&
 	    state != NULL);
 	memset(&sample, 0, sizeof(sample));
@@ -76,7 +76,6 @@ apply(struct entry *entry)
 {
 	static struct made made;
 	static char request[32];
-	struct downgraded_entry buffer;
 
 	entries++;
 	snprintf(request, sizeof(request), "f%u", ++requests);
@@ -86,7 +85,7 @@ apply(struct entry *entry)
 	entry->cluster_ms = cluster_ms;
 	entry->wall_ms = 1700000000000 + cluster_ms;
 	entry->version = ENTRY_VERSION;
-	make_entry(downgrade_entry(state, entry, &buffer), &made);
+	make_entry(entry, &made);
 	CU_ASSERT_EQUAL_FATAL(rules_apply(state,
 	    state_meta(state)->applied_index + 1, 1, &made.entry, &changes),
 	    0);
@@ -193,7 +192,6 @@ rejected_key_fault_until_corrected(void)
 	const struct fault_kind *kind;
 
 	begin();
-	set_level(state, FEATURE_NEWEST);
 	backend.state = DROVER_BACKEND_STATE_ERROR;
 	backend.wants_key = true;
 	run(10);
@@ -493,42 +491,6 @@ limit_already_reached_at_startup_not_scored(void)
 }
 
 static void
-report_offgpu(void)
-{
-	run(1);
-	faults_confirm(faults, FAULT_MODEL_OFFGPU, "b", "llama3:latest",
-	    "the model runs on the CPU");
-}
-
-static void
-cpu_fallback_reported_once_all_nodes_support_it(void)
-{
-	begin();
-	report_offgpu();
-	run(60);
-	CU_ASSERT_EQUAL(state_count(state, ROW_TABLE_FAULT), 0);
-	set_level(state, FEATURE_NEWEST);
-	run(1);
-	CU_ASSERT_EQUAL(only()->class, FAULT_MODEL_OFFGPU);
-	end();
-}
-
-/* An older leader would propose any finding, but older voters reject it. */
-static void
-class_unknown_to_voter_not_reported(void)
-{
-	begin();
-	faults_set_level(faults, fault_kind_find(FAULT_MODEL_OFFGPU)->since -
-	    1);
-	report_offgpu();
-	CU_ASSERT_PTR_NULL(strstr(faults_build_full_report(faults), "llama3"));
-	faults_set_level(faults, fault_kind_find(FAULT_MODEL_OFFGPU)->since);
-	CU_ASSERT_PTR_NOT_NULL(strstr(faults_build_full_report(faults),
-	    "llama3"));
-	end();
-}
-
-static void
 missing_replica_fault_clears_when_not_required(void)
 {
 	const struct copy_wanted copy = { .backend = "b",
@@ -538,7 +500,6 @@ missing_replica_fault_clears_when_not_required(void)
 		.memory_gpu_bytes = 8e9 };
 
 	begin();
-	set_level(state, FEATURE_NEWEST);
 	backend.models = &served;
 	backend.model_count = 1;
 	faults_set_replicas(faults, &copy, 1);
@@ -607,7 +568,6 @@ gpu_error_text_survives_text_updates(void)
 	const struct faults_input seen = { &gpu, 1, &backend, 1, false };
 
 	begin();
-	set_level(state, FEATURE_NEWEST);
 	for (size_t i = 0; i < DEVICE_METRICS; i++)
 		gpu.value[i] = NAN;
 	gpu.value[DEVICE_METRIC_recovery] = 4;
@@ -669,10 +629,8 @@ a_true_prediction_is_never_withdrawn(void)
 }
 
 static void
-a_non_member_reports_long_model_names(void)
+a_non_member_adopts_the_level(void)
 {
-	static const char model[] = "hf.co/bartowski/mistralai_Mistral-Small-"
-	    "3.2-24B-Instruct-2506-GGUF:Q4_K_M";
 	const struct drover_member_row row = { .name = "n2",
 		.feature_level = FEATURE_NEWEST };
 	struct table_image members;
@@ -682,11 +640,9 @@ a_non_member_reports_long_model_names(void)
 	    &segment_core_schema.tables[DROVER_TABLE_MEMBER]);
 	table_image_begin(&members);
 	CU_ASSERT_EQUAL(table_image_name(&members, row.name, &row), 0);
-	run(1);
-	faults_confirm(faults, FAULT_MODEL_DAMAGED, "b", model, "damaged");
-	CU_ASSERT_PTR_NULL(strstr(faults_build_full_report(faults), model));
+	faults_set_level(faults, FEATURE_PREVIOUS);
 	faults_adopt_level(faults, &members);
-	CU_ASSERT_PTR_NOT_NULL(strstr(faults_build_full_report(faults), model));
+	CU_ASSERT_EQUAL(faults->findings.level, FEATURE_NEWEST);
 	table_image_free(&members);
 	end();
 }
@@ -700,10 +656,6 @@ static const struct suite_test tests[] = {
 	{ "figures change without log entries",
 	    figures_change_without_log_entries },
 	{ "a prediction counts down", prediction_counts_down },
-	{ "CPU fallback is reported once all nodes support it",
-	    cpu_fallback_reported_once_all_nodes_support_it },
-	{ "a class unknown to a voter is not reported",
-	    class_unknown_to_voter_not_reported },
 	{ "a missing replica fault clears when not required",
 	    missing_replica_fault_clears_when_not_required },
 	{ "unattributed GPU memory growth is a leak",
@@ -738,8 +690,8 @@ static const struct suite_test tests[] = {
 	    limit_already_reached_at_startup_not_scored },
 	{ "a true prediction is never withdrawn",
 	    a_true_prediction_is_never_withdrawn },
-	{ "a non-member reports long model names",
-	    a_non_member_reports_long_model_names },
+	{ "a non-member adopts the level",
+	    a_non_member_adopts_the_level },
 };
 
 SUITE_MAIN("core-faults", tests)

@@ -129,16 +129,17 @@ node_cannot_report_for_another_node(void)
 static void
 names_and_texts_sanitized(void)
 {
+	const size_t fits = sizeof(findings.standing->place.device) - 2;
 	char name[200];
 
 	begin();
 	memset(name, 'x', sizeof(name) - 1);
 	name[sizeof(name) - 1] = '\0';
 	/* The length limit falls inside this multibyte character. */
-	memcpy(name + 63, "\xc3\xa9", 2);
+	memcpy(name + fits, "\xc3\xa9", 2);
 	add_standing("n1", name, "a\tb");
 	CU_ASSERT_EQUAL(send(true, "n1"), 0);
-	CU_ASSERT_EQUAL(strlen(others.standing[0].place.device), 63);
+	CU_ASSERT_EQUAL(strlen(others.standing[0].place.device), fits);
 	CU_ASSERT_STRING_EQUAL(others.standing[0].text, "a?b");
 	end();
 }
@@ -224,18 +225,17 @@ worst_findings_survive_a_full_report(void)
 }
 
 static void
-long_model_name_needs_its_level(void)
+new_class_needs_its_level(void)
 {
-	static const char model[] = "hf.co/bartowski/mistralai_Mistral-Small-"
-	    "3.2-24B-Instruct-2506-GGUF:Q4_K_M";
-
-	for (int level = FEATURE_GROUPS - 1; level <= FEATURE_GROUPS; level++) {
+	for (int level = FEATURE_EMBEDDINGS - 1; level <= FEATURE_EMBEDDINGS;
+	    level++) {
 		begin();
 		findings.level = level;
-		add_standing("n1", model, "fails");
+		add_standing("n1", "tiny", "fails");
+		findings.standing[0].class = FAULT_EMBEDDING_REFUSED;
 		CU_ASSERT_EQUAL_FATAL(send(true, "n1"), 0);
-		CU_ASSERT_EQUAL(strlen(others.standing[0].place.device),
-		    level < FEATURE_GROUPS ? 64 : strlen(model));
+		CU_ASSERT_EQUAL(others.standing_count,
+		    level == FEATURE_EMBEDDINGS);
 		end();
 	}
 }
@@ -255,8 +255,7 @@ static const struct suite_test tests[] = {
 	    class_of_newer_version_skipped },
 	{ "the worst findings survive a full report",
 	    worst_findings_survive_a_full_report },
-	{ "a long model name needs its level",
-	    long_model_name_needs_its_level },
+	{ "a new class needs its level", new_class_needs_its_level },
 };
 
 SUITE_MAIN("core-findings", tests)

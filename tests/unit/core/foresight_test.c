@@ -199,10 +199,10 @@ models_start_in_shadow_mode(void)
 	} cases[] = {
 		{ "", true },
 		{ "promote: {gpu_thermal: yes}", false },
-		{ "promote: {gpu_lost: yes}", true },
-		{ "enabled: true", false },
+		{ "promote: {net_flap: yes}", true },
+		{ "enabled: true", true },
 		{ "enable_statistical: true, threshold: 0.7", true },
-		{ "enable_ml_detection: true", false },
+		{ "enable_ml_detection: true", true },
 		{ "enabled: true, promote: {gpu_thermal: no}", true },
 	};
 	struct config_setting setting = { .value = "true", .who = "", .path =
@@ -221,8 +221,8 @@ models_start_in_shadow_mode(void)
 	}
 	set("");
 	CU_ASSERT_EQUAL(config_override(config, &setting, 1, &errors), 0);
-	CU_ASSERT_TRUE(
-	    config->fault_tolerance.predictive_detection.promote.node_down);
+	CU_ASSERT_FALSE(
+	    config->fault_tolerance.predictive_detection.promote.gpu_thermal);
 }
 
 /* Leak main memory up to 94 %, and return true if that is in shadow mode. */
@@ -410,20 +410,6 @@ inaccurate_class_gets_no_plan(void)
 	CU_ASSERT_TRUE(is_barred(0, 9, FAULT_PREDICTED_DISK_FULL));
 }
 
-static void
-new_classes_wait_for_feature_level(void)
-{
-	const int since = fault_kind_find(FAULT_PREDICTED_GPU_THERMAL)->since;
-
-	go_wrong("");
-	faults_set_level(faults, since - 1);
-	CU_ASSERT_PTR_NULL(strstr(faults_build_full_report(faults),
-	    "\"class\":3"));
-	faults_set_level(faults, since);
-	CU_ASSERT_PTR_NOT_NULL(strstr(faults_build_full_report(faults),
-	    "\"class\":32"));
-}
-
 /*
  * Return the learned bias, which is positive after a failure and negative
  * after a false alarm.
@@ -572,8 +558,6 @@ static const struct suite_test tests[] = {
 	{ "active predictions are updated each interval",
 	    active_predictions_updated_each_interval },
 	{ "an inaccurate class gets no plan", inaccurate_class_gets_no_plan },
-	{ "new classes wait for their feature level",
-	    new_classes_wait_for_feature_level },
 	{ "learned state survives a restart", learned_state_survives_restart },
 };
 

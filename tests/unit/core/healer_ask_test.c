@@ -210,7 +210,24 @@ a_model_of_vllm_is_not_copied(void)
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_COPY, "none"), REPLY_NO_MODEL);
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_COPY, "both"), REPLY_OK);
 	CU_ASSERT_STRING_EQUAL(asked.plan.device, "both:latest");
+	/* Only the phase marks a copy, so older nodes can read the step. */
+	CU_ASSERT_PTR_NOT_NULL(strstr(entry_text(&entry, ARGUMENT_STEPS),
+	    "0 2 model.pull n1 n1/a both:latest "));
 	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_COPY, "big"), REPLY_UNCHANGED);
+	end();
+}
+
+static void
+an_untrusted_server_gets_no_pull(void)
+{
+	const struct drover_backend_row row = { .node = "n1", .name = "a",
+		.state = DROVER_BACKEND_STATE_UP, .untrusted = true };
+
+	begin();
+	healer_forget_rows(&healer);
+	CU_ASSERT_EQUAL(table_image_name(&backends, "n1/a", &row), 0);
+	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_PULL, "none"), REPLY_NOT_ABLE);
+	CU_ASSERT_PTR_NOT_NULL(strstr(asked.subject, "untrusted user"));
 	end();
 }
 
@@ -295,6 +312,8 @@ static const struct suite_test tests[] = {
 	    a_long_impact_counts_the_models_that_do_not_fit },
 	{ "the state of a down node is treated as unknown",
 	    state_of_down_node_treated_as_unknown },
+	{ "an untrusted server gets no pull",
+	    an_untrusted_server_gets_no_pull },
 	{ "a model of vLLM is not copied", a_model_of_vllm_is_not_copied },
 	{ "impact counts only the model's own replicas",
 	    impact_counts_only_model_own_replicas },

@@ -47,9 +47,6 @@ cleanup_offered_only_if_files_can_be_removed(void)
 	/* The store cannot be read, or it is not an Ollama store. */
 	row.garbage = NAN;
 	CU_ASSERT_FALSE(is_offered(&row, FAULT_DISK_FULL, MODELS));
-	/* An older node reports only the bytes. */
-	row.garbage = 4096;
-	CU_ASSERT_TRUE(is_offered(&row, FAULT_DISK_FULL, MODELS));
 	/* Empty files still use inodes. */
 	row.garbage = 0;
 	strcpy(row.cleanup, "removes 9 files, 0 bytes");

@@ -7,7 +7,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer_parts.h"
-#include "core/heal/impact.h"
+#include "core/heal/hooks.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
 #include "rules/kind.h"
@@ -233,6 +233,31 @@ a_broken_replica_does_not_allow_a_removal(void)
 }
 
 static void
+shared_weights_are_not_freed(void)
+{
+	const struct row_plan plan = { .strategy = STRATEGY_MODEL_REMOVE,
+		.node = "n2", .target = "n2/a", .device = "big" };
+	struct drover_model_row *row;
+	char text[256];
+
+	begin(FEATURE_NEWEST);
+	add_replica("n2", "big", DROVER_MODEL_STATE_STORED);
+	for (int i = 0; i < 2; i++) {
+		add_replica(i == 0 ? "n3" : "n2", "derived",
+		    DROVER_MODEL_STATE_STORED);
+		healer_forget_rows(&healer);
+		TABLE_IMAGE_EACH(row, &models)
+			strcpy(row->weights, "abcdef0");
+		run(1000);
+		(void)hooks_model_remove.describe(&healer, door.state, &plan,
+		    text, sizeof(text));
+		CU_ASSERT_PTR_NOT_NULL(strstr(text, i == 0 ? "frees at most" :
+		    "frees almost nothing"));
+	}
+	end();
+}
+
+static void
 count_refusal(void *count, const char *node,
     const struct effector_message *message)
 {
@@ -267,6 +292,7 @@ static const struct suite_test tests[] = {
 	    an_outdated_claim_keeps_its_token },
 	{ "a broken replica does not allow a removal",
 	    a_broken_replica_does_not_allow_a_removal },
+	{ "shared weights are not freed", shared_weights_are_not_freed },
 	{ "a drain plan waits for a second replica",
 	    a_drain_plan_waits_for_a_second_replica },
 	{ "a drain plan keeps the last stored replica",

@@ -5,9 +5,9 @@
 #include <drover/rows.h>
 
 #include "core/heal/impact.h"
+#include "core/plan/planner.h"
+#include "core/plan/simulate.h"
 #include "core/publish/wording.h"
-#include "plan/planner.h"
-#include "plan/simulate.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
@@ -15,6 +15,7 @@
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/plan_fixture.h"
 #include "tests/unit/rules/generate.h"
+#include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
 
 static const struct row_arm *
@@ -29,9 +30,9 @@ arm_of(const struct row_plan *plan)
 
 /* The model "big" is loaded on n2 and n3. */
 static void
-approve_drain(int64_t level)
+approve_drain(void)
 {
-	begin(level);
+	begin(FEATURE_NEWEST);
 	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
 	add_replica("n3", "big", DROVER_MODEL_STATE_LOADED);
 	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
@@ -42,7 +43,7 @@ approve_drain(int64_t level)
 static void
 rollback_revokes_success_credit(void)
 {
-	approve_drain(FEATURE_NEWEST);
+	approve_drain();
 	run(20000);
 	CU_ASSERT_EQUAL(arm_of(plan_at(0))->helped, 1);
 	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
@@ -58,7 +59,7 @@ rollback_revokes_success_credit(void)
 static void
 a_rollback_before_the_verdict_counts_too(void)
 {
-	approve_drain(FEATURE_NEWEST);
+	approve_drain();
 	drain_end = DRAIN_RUNNING;
 	run(3000);
 	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
@@ -72,20 +73,17 @@ a_rollback_before_the_verdict_counts_too(void)
 static void
 drain_ended_after_repair_counts_as_success(void)
 {
-	approve_drain(FEATURE_NEWEST);
+	approve_drain();
 	run(20000);
 	findings[1].standing_count = 0;
 	run(10000);
 	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
 	CU_ASSERT_EQUAL(plan_at(0)->verdict, PLAN_VERDICT_HELPED);
 	end();
-}
-
-static void
-an_older_voter_keeps_the_old_verdict(void)
-{
-	approve_drain(FEATURE_ATTEMPTS);
+	/* In an old log, it also counts while the fault is open. */
+	approve_drain();
 	run(20000);
+	set_level(door.state, FEATURE_ATTEMPTS);
 	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
 	CU_ASSERT_EQUAL(plan_at(0)->verdict, PLAN_VERDICT_HELPED);
 	end();
@@ -133,7 +131,7 @@ drain_judged_by_client_requests(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		approve_drain(FEATURE_NEWEST);
+		approve_drain();
 		send_requests(cases[i].model, cases[i].nth, cases[i].refused,
 		    30000);
 		CU_ASSERT_EQUAL(plan_at(0)->verdict, cases[i].verdict);
@@ -222,7 +220,7 @@ an_informational_fault_is_never_escalated(void)
 static void
 a_plan_that_watches_does_not_block_a_rollback(void)
 {
-	approve_drain(FEATURE_NEWEST);
+	approve_drain();
 	run(20000);
 	find(FAULT_NET_FLAP, "n2", "net/eth0");
 	run(3000);
@@ -259,7 +257,7 @@ a_drain_plan_may_halve_the_slots_of_a_model(void)
 	struct drover_backend_row row = { .node = "n2", .name = "a",
 		.state = DROVER_BACKEND_STATE_UP, .slots_total = 8 };
 
-	approve_drain(FEATURE_NEWEST);
+	approve_drain();
 	healer_forget_rows(&healer);
 	table_image_begin(&backends);
 	(void)table_image_name(&backends, "n2/a", &row);
@@ -284,7 +282,7 @@ a_drain_step_yields_to_a_concurrent_drain(void)
 {
 	struct entry entry;
 
-	approve_drain(FEATURE_NEWEST);
+	approve_drain();
 	run(STEP_MS);
 	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_RUNNING);
 	begin_entry(&entry, ENTRY_NODE_DRAIN, "drain");
@@ -434,7 +432,7 @@ judge_slow_drain(enum fault_class class, const char *device, int64_t age_ms)
 {
 	enum plan_verdict verdict;
 
-	approve_drain(FEATURE_NEWEST);
+	approve_drain();
 	drain_end = DRAIN_RUNNING;
 	run(5000);
 	find(class, "n2/a", device);
@@ -689,7 +687,7 @@ starts_after_drains(int64_t count, bool resets)
 	struct row_step step;
 	bool started;
 
-	approve_drain(FEATURE_NEWEST);
+	approve_drain();
 	step = *state_step(door.state, plan_at(0)->id, 0);
 	if (resets) {
 		while (state_step(door.state, step.plan, step.n) != NULL)
@@ -771,8 +769,6 @@ static const struct suite_test tests[] = {
 	    a_rollback_before_the_verdict_counts_too },
 	{ "a drain ended after the repair counts as success",
 	    drain_ended_after_repair_counts_as_success },
-	{ "an older voter keeps the old verdict",
-	    an_older_voter_keeps_the_old_verdict },
 	{ "a drain is judged by client requests",
 	    drain_judged_by_client_requests },
 	{ "a repair has not helped while requests fail",

@@ -10,7 +10,7 @@
 
 #include "core/heal/healer.h"
 #include "core/heal/impact.h"
-#include "plan/restarting.h"
+#include "core/plan/restarting.h"
 #include "plan/trial.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
@@ -61,9 +61,9 @@ use_budget(enum fault_class class, enum strategy_number strategy,
 }
 
 static void
-lose_node_after_heat(int64_t level)
+lose_node_after_heat(void)
 {
-	begin(level);
+	begin(FEATURE_NEWEST);
 	use_budget(FAULT_GPU_THERMAL, STRATEGY_DRAIN, "n2", "gpu/0");
 	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
 	add_replica("n3", "big", DROVER_MODEL_STATE_STORED);
@@ -76,20 +76,9 @@ lose_node_after_heat(int64_t level)
 static void
 plans_for_heat_do_not_use_the_budget_of_a_failover(void)
 {
-	lose_node_after_heat(FEATURE_NEWEST);
+	lose_node_after_heat();
 	CU_ASSERT_EQUAL(plan_at(3)->strategy, STRATEGY_FAILOVER);
 	CU_ASSERT_EQUAL(plan_at(3)->state, PLAN_STATE_RUNNING);
-	end();
-}
-
-/* An older voter would block the plan, so the fault is escalated instead. */
-static void
-all_plans_count_while_a_voter_is_older(void)
-{
-	lose_node_after_heat(FEATURE_LEARNING);
-	CU_ASSERT_EQUAL(count_plans(), 3);
-	CU_ASSERT_EQUAL(state_recent_fault_of(door.state, FAULT_NODE_DOWN, "n2",
-	    "")->state, FAULT_STATE_ESCALATED);
 	end();
 }
 
@@ -551,8 +540,6 @@ static const struct suite_test tests[] = {
 	    no_restart_while_the_gpu_driver_is_mismatched },
 	{ "plans for heat do not use the budget of a failover",
 	    plans_for_heat_do_not_use_the_budget_of_a_failover },
-	{ "all plans count while a voter is older",
-	    all_plans_count_while_a_voter_is_older },
 	{ "only related plans use the budget",
 	    only_related_plans_use_the_budget },
 	{ "six hot gpus on two nodes give two plans",

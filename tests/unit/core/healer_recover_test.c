@@ -7,9 +7,9 @@
 #include <drover/rows.h>
 
 #include "core/heal/impact.h"
+#include "core/plan/precondition.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "plan/precondition.h"
 #include "replica/model_name.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
@@ -128,6 +128,25 @@ a_blocking_request_is_cancelled_first(void)
 	tear_down();
 }
 
+/* The client sends the endless request again, which a restart cannot stop. */
+static void
+endless_output_gets_no_restart(void)
+{
+	set_up(FEATURE_NEWEST, DEFAULTS);
+	publish_backend("n2", DROVER_BACKEND_STATE_UP, 20);
+	publish_request(DROVER_REQUEST_STATE_RUNNING, 95000);
+	find(FAULT_REQUESTS_FAILING, "n1", "big");
+	approve_last_resort();
+	CU_ASSERT_PTR_NULL(strstr(plan_at(0)->reason, "then"));
+	advance(120000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_FAILED);
+	if (last_plan()->state == PLAN_STATE_PROPOSED)
+		decide(ENTRY_PLAN_APPROVE, last_plan());
+	advance(120000);
+	CU_ASSERT_STRING_EQUAL(effects, "");
+	tear_down();
+}
+
 static void
 a_wait_in_the_server_makes_no_blocker(void)
 {
@@ -232,16 +251,6 @@ only_an_operator_can_exceed_the_repair_budget(void)
 	approve_last_resort();
 	advance(10000);
 	CU_ASSERT_STRING_EQUAL(effects, "backend.restart ");
-	tear_down();
-}
-
-static void
-older_members_get_no_last_resort(void)
-{
-	set_up(FEATURE_TYPED, DEFAULTS);
-	find(FAULT_MODEL_FAILING, "n2/a", "big");
-	advance(30000);
-	CU_ASSERT_EQUAL(count_plans(), 0);
 	tear_down();
 }
 
@@ -579,6 +588,7 @@ static const struct suite_test tests[] = {
 	    every_outage_of_a_running_server_gets_the_last_resort },
 	{ "a blocking request is cancelled first",
 	    a_blocking_request_is_cancelled_first },
+	{ "endless output gets no restart", endless_output_gets_no_restart },
 	{ "overload gets no restart", overload_gets_no_restart },
 	{ "a queue without progress is no overload",
 	    a_queue_without_progress_is_no_overload },
@@ -586,8 +596,6 @@ static const struct suite_test tests[] = {
 	    unrepaired_memory_pressure_does_not_delay_the_last_resort },
 	{ "only an operator can exceed the repair budget",
 	    only_an_operator_can_exceed_the_repair_budget },
-	{ "older members get no last resort",
-	    older_members_get_no_last_resort },
 	{ "the diagnosis can rule out a restart",
 	    the_diagnosis_can_rule_out_a_restart },
 	{ "a mild stage that did not last is not repeated",

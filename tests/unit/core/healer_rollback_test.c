@@ -7,9 +7,9 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer_parts.h"
+#include "core/plan/planner_parts.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "plan/planner_parts.h"
 #include "rules/fault.h"
 #include "rules/rollback.h"
 #include "tests/unit/core/door.h"
@@ -179,19 +179,6 @@ rollbacks_take_turns(void)
 	CU_ASSERT_EQUAL(plan_of(second)->state, PLAN_STATE_ROLLED_BACK);
 	CU_ASSERT_EQUAL(plan_of(second)->verdict, PLAN_VERDICT_NO_EFFECT);
 	CU_ASSERT_STRING_EQUAL(plan_of(second)->end_reason, "a test");
-	end();
-}
-
-static void
-an_older_cluster_rolls_back_at_once(void)
-{
-	int64_t second = roll_back_both(FEATURE_BOUNDARIES - 1,
-	    DROVER_MODEL_STATE_LOADED);
-
-	CU_ASSERT_EQUAL(plan_of(second)->state, PLAN_STATE_ROLLED_BACK);
-	/* A script that confirms its rollbacks works during an upgrade. */
-	CU_ASSERT_EQUAL(roll_back(add_success(STRATEGY_SETTINGS_RESTORE, "n1",
-	    ""), "n1/a"), REPLY_OK);
 	end();
 }
 
@@ -713,8 +700,6 @@ an_attended_strategy_never_starts_without_approval(void)
 
 static const struct suite_test tests[] = {
 	{ "rollbacks take turns", rollbacks_take_turns },
-	{ "an older cluster rolls back at once",
-	    an_older_cluster_rolls_back_at_once },
 	{ "the second rollback is judged on what remains",
 	    the_second_is_judged_on_what_remains },
 	{ "a waiting rollback expires or is cancelled",

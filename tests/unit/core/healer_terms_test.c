@@ -119,29 +119,19 @@ expect_waiting(size_t count)
 static void
 a_new_offer_replaces_the_waiting_plan(void)
 {
-	/* An older node sends no digest, and must not be sent one. */
-	static const struct {
-		int64_t		 first, second;
-		const char	*effects;
-	} cases[] = {
-		{ 0xa1, 0xb2, "settings.restore(offer=b2 big)" },
-		{ 0, 0, "settings.restore(big)" },
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		set_up();
-		publish_offer(cases[i].first, "GOMAXPROCS=2");
-		expect_waiting(1);
-		publish_offer(cases[i].second, "GOMAXPROCS=2, TasksMax=9");
-		expect_waiting(2);
-		CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUPERSEDED);
-		CU_ASSERT_PTR_NOT_NULL(strstr(plan_at(1)->reason, "TasksMax"));
-		CU_ASSERT_PTR_NOT_NULL(strstr(plan_at(1)->reason, "unit llm"));
-		decide(ENTRY_PLAN_APPROVE, plan_at(1));
-		advance(30000);
-		CU_ASSERT_TRUE(str_has_prefix(effects, cases[i].effects));
-		end();
-	}
+	set_up();
+	publish_offer(0xa1, "GOMAXPROCS=2");
+	expect_waiting(1);
+	publish_offer(0xb2, "GOMAXPROCS=2, TasksMax=9");
+	expect_waiting(2);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUPERSEDED);
+	CU_ASSERT_PTR_NOT_NULL(strstr(plan_at(1)->reason, "TasksMax"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(plan_at(1)->reason, "unit llm"));
+	decide(ENTRY_PLAN_APPROVE, plan_at(1));
+	advance(30000);
+	CU_ASSERT_TRUE(str_has_prefix(effects,
+	    "settings.restore(offer=b2 big)"));
+	end();
 }
 
 static void

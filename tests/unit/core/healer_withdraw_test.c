@@ -227,7 +227,7 @@ an_approved_restart_needs_proof(void)
 {
 	int64_t level;
 
-	for (level = FEATURE_ATTEMPTS; level <= FEATURE_NEWEST;
+	for (level = FEATURE_PREVIOUS; level <= FEATURE_NEWEST;
 	    level++) {
 		set_up(level);
 		approve_restart(FAULT_BACKEND_STUCK);

@@ -28,24 +28,6 @@ an_old_hello_is_read(void)
 }
 
 static void
-hello_has_all_fields_that_old_nodes_require(void)
-{
-	static const char *const demanded[] = { "\"version\":\"0.2.0\"",
-		"\"level\":4", "\"server\":9", "\"has_log\":false",
-		"\"address\":\"\"", "\"zone\":\"\"",
-		"\"schema\":\"0000000000000001\"" };
-	const struct hello about = { .version = "0.2.0", .level = 4,
-		.server = 9, .schema = 1 };
-	char *text = hello_encode(&about);
-	size_t i;
-
-	CU_ASSERT_PTR_NOT_NULL_FATAL(text);
-	for (i = 0; i < sizeof(demanded) / sizeof(demanded[0]); i++)
-		CU_ASSERT_PTR_NOT_NULL(strstr(text, demanded[i]));
-	free(text);
-}
-
-static void
 a_hello_of_later_versions_is_read(void)
 {
 	struct hello about;
@@ -74,8 +56,6 @@ malformed_hello_rejected(void)
 
 static const struct suite_test tests[] = {
 	{ "an old hello is read", an_old_hello_is_read },
-	{ "a hello has all fields that old nodes require",
-	    hello_has_all_fields_that_old_nodes_require },
 	{ "a hello of later versions is read",
 	    a_hello_of_later_versions_is_read },
 	{ "a malformed hello is rejected", malformed_hello_rejected },

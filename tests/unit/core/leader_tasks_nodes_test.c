@@ -150,24 +150,63 @@ silent_node_loses_raft_role(void)
 	door_close();
 }
 
+static int64_t
+level_after_tick(void)
+{
+	tick();
+	return state_meta(door.state)->feature_level;
+}
+
 static void
 feature_level_follows_oldest_voter(void)
 {
-	begin(4);
+	begin(FEATURE_BEGIN);
 	join("n2", MEMBER_VOTER);
 	join("n3", MEMBER_PLAIN);
 	known[1].says = false;
-	known[2].level = 1;
-	tick();
-	CU_ASSERT_EQUAL(state_meta(door.state)->feature_level, 4);
+	known[1].found = NODE_DOWN;
+	known[2].level = FEATURE_PREVIOUS;
+	/* A voter that is dead for good does not stop the cluster. */
+	CU_ASSERT_EQUAL(level_after_tick(), FEATURE_PREVIOUS);
+	CU_ASSERT_EQUAL(state_node(door.state, "n2")->state, NODE_DOWN);
 	known[1].says = true;
-	known[1].level = 4;
-	tick();
-	CU_ASSERT_EQUAL(state_meta(door.state)->feature_level, 4);
+	known[1].level = FEATURE_PREVIOUS;
+	CU_ASSERT_EQUAL(level_after_tick(), FEATURE_PREVIOUS);
 	known[1].level = FEATURE_NEWEST + 3;
-	tick();
-	CU_ASSERT_EQUAL(state_meta(door.state)->feature_level,
-	    FEATURE_NEWEST);
+	CU_ASSERT_EQUAL(level_after_tick(), FEATURE_NEWEST);
+	door_close();
+}
+
+static void
+begin_with_unwatched_member(void)
+{
+	struct row_node *row = calloc(1, sizeof(*row));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(row);
+	*row = (struct row_node){ .name = "n2", .number = 7,
+		.member = MEMBER_STANDBY };
+	begin(FEATURE_PREVIOUS);
+	CU_ASSERT_EQUAL(state_put(door.state, ROW_TABLE_NODE, row), 0);
+}
+
+static void
+feature_level_waits_for_an_unwatched_member(void)
+{
+	begin_with_unwatched_member();
+	/* Only the presence of a transport matters. */
+	door.members[0].transport = (void *)&door;
+	CU_ASSERT_EQUAL(level_after_tick(), FEATURE_PREVIOUS);
+	know("n2", MEMBER_STANDBY);
+	CU_ASSERT_EQUAL(level_after_tick(), FEATURE_NEWEST);
+	door.members[0].transport = NULL;
+	door_close();
+}
+
+static void
+restored_node_ignores_former_members(void)
+{
+	begin_with_unwatched_member();
+	CU_ASSERT_EQUAL(level_after_tick(), FEATURE_NEWEST);
 	door_close();
 }
 
@@ -292,15 +331,13 @@ the_drain_of_another_node_ends(void)
 }
 
 /* Return the fault class of n2 after it goes from suspect to cut off. */
-static enum fault_class
-class_when_cut_off(int64_t level)
+static void
+a_suspect_node_turns_out_to_be_cut_off(void)
 {
 	const struct row_node *row;
-	enum fault_class class;
 	int64_t since_ms, applied;
 
-	begin(level);
-	known[0].level = level;
+	begin(FEATURE_NEWEST);
 	join("n2", MEMBER_PLAIN);
 	known[1].found = NODE_SUSPECT;
 	known[1].reason = "not heard";
@@ -316,18 +353,9 @@ class_when_cut_off(int64_t level)
 	CU_ASSERT_EQUAL(row->state_ms, since_ms);
 	CU_ASSERT_EQUAL(absence_class(row, since_ms + ABSENCE_PATH_MS - 1),
 	    FAULT_NONE);
-	class = absence_class(row, since_ms + ABSENCE_PATH_MS);
-	door_close();
-	return class;
-}
-
-static void
-a_suspect_node_turns_out_to_be_cut_off(void)
-{
-	CU_ASSERT_EQUAL(class_when_cut_off(FEATURE_LEARNING),
+	CU_ASSERT_EQUAL(absence_class(row, since_ms + ABSENCE_PATH_MS),
 	    FAULT_NODE_ISOLATED);
-	CU_ASSERT_EQUAL(class_when_cut_off(FEATURE_LEARNING - 1),
-	    FAULT_NONE);
+	door_close();
 }
 
 static void
@@ -410,6 +438,10 @@ static const struct suite_test tests[] = {
 	{ "a silent node loses its Raft role", silent_node_loses_raft_role },
 	{ "the feature level follows the oldest voter",
 	    feature_level_follows_oldest_voter },
+	{ "the feature level waits for a member that is not watched yet",
+	    feature_level_waits_for_an_unwatched_member },
+	{ "a restored node's level ignores the former members",
+	    restored_node_ignores_former_members },
 	{ "a connected node does not join implicitly",
 	    connected_node_does_not_join_implicitly },
 	{ "a restored node with a new name is added",

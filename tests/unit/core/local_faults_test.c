@@ -545,7 +545,24 @@ leader_checks_past_faults(void)
 	finish();
 }
 
+static void
+fault_follows_a_step_of_the_clock(void)
+{
+	int64_t first_ms;
+
+	begin("");
+	first_ms = set_crashed(true);
+	run(60);
+	door.now_ms += DAY_MS;
+	run(10);
+	CU_ASSERT_EQUAL_FATAL(local.count, 1);
+	CU_ASSERT_EQUAL(local.list[0].row.first_wall_ms, first_ms + DAY_MS);
+	finish();
+}
+
 static const struct suite_test tests[] = {
+	{ "a fault follows a step of the clock",
+	    fault_follows_a_step_of_the_clock },
 	{ "a past fault is notified and recorded", past_fault_is_recorded },
 	{ "an active fault keeps its start", active_fault_keeps_its_start },
 	{ "an alert is resolved after a restart",

@@ -45,8 +45,8 @@ replicated_text_is_cut_at_a_byte(void)
 	CU_ASSERT_TRUE(is_cut_inside_letter(plan.end_reason,
 	    sizeof(plan.end_reason)));
 
-	legacy_format_absence(text, sizeof(text), ABSENCE_ASLEEP,
-	    fill_with_letters(reason, 100, "x"), "");
+	str_fmt(text, sizeof(text), "suspended while idle; Wake-on-LAN "
+	    "address %s", CLIP(fill_with_letters(reason, 100, "x"), 100));
 	absence = legacy_parse_absence(text);
 	CU_ASSERT_TRUE(is_cut_inside_letter(absence.wake_address,
 	    sizeof(absence.wake_address)));

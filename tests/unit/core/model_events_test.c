@@ -27,7 +27,7 @@ collect(void *context, enum event_id id, const char *object, const char *text)
 
 static struct event_sink sink = { .emit = collect };
 static const struct core_services core = { .sink = &sink, .sample = &sample,
-	.local_rows = tables };
+	.name = "n1", .local_rows = tables, .published = tables };
 
 /* Run some ticks, in which the server is polled or is left alone. */
 static void
@@ -126,10 +126,30 @@ stop_gets_no_reason(void)
 	expect_unload(NULL, UNKNOWN);
 }
 
+static void
+own_unload_names_its_plan(void)
+{
+	struct table_image *steps = &tables[DROVER_TABLE_STEP];
+
+	begin();
+	table_image_init(steps, DROVER_TABLE_STEP,
+	    &segment_core_schema.tables[DROVER_TABLE_STEP]);
+	CU_ASSERT_EQUAL(table_image_name(steps, "7/0",
+	    &(struct drover_step_row){ .plan = 7, .operation = "model.unload",
+	    .target = "n1/one", .operand = "a", .ended = sample.wall_ns,
+	    .state = DROVER_STEP_STATE_DONE }), 0);
+	expect_unload(NULL, "unloaded by plan 7");
+	/* That step does not explain a later unload. */
+	begin();
+	expect_unload(NULL, EARLY);
+	table_image_free(steps);
+}
+
 static const struct suite_test tests[] = {
 	{ "an announced expiry is the reason", announced_expiry_is_the_reason },
 	{ "a busy model does not expire", busy_model_does_not_expire },
 	{ "another load is only mentioned", another_load_is_only_mentioned },
+	{ "drover's own unload names its plan", own_unload_names_its_plan },
 	{ "a stop gets no reason", stop_gets_no_reason },
 };
 

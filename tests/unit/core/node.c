@@ -243,6 +243,16 @@ node_begin(struct entry *entry, enum entry_kind kind, const char *request)
 		.origin = "uid 1000", .role = ROLE_ADMIN, .via = VIA_LOCAL };
 }
 
+void
+node_begin_level(struct entry *entry)
+{
+	node_begin(entry, ENTRY_FEATURE_LEVEL, "level");
+	entry->caller.role = ROLE_SYSTEM;
+	entry->caller.via = VIA_SYSTEM;
+	(void)entry_add_number(entry, ARGUMENT_LEVEL, FEATURE_NEWEST);
+	(void)entry_add_fact(entry, FACT_VOTERS_LEVEL, "", FEATURE_NEWEST);
+}
+
 static void
 answered(void *context, const struct rules_result *result)
 {

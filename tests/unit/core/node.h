@@ -74,6 +74,8 @@ bool	node_saw(const struct node *node, enum event_id id);
 /* Initialize an entry from the user alice.  Strings are not copied. */
 void	node_begin(struct entry *entry, enum entry_kind kind,
 	    const char *request);
+/* Build the entry that a log needs before it accepts any other. */
+void	node_begin_level(struct entry *entry);
 /* Propose an entry, wait for the result, and return its reply code. */
 int	node_do(struct node *node, struct entry *entry);
 int	node_note(struct node *node, const char *text, const char *request);

@@ -110,6 +110,11 @@ same_refusal_is_notified_once_a_day(void)
 	device = "status/401";
 	CU_ASSERT(reports_again(FAULT_REQUESTS_REJECTED, "", 0));
 	CU_ASSERT(!reports_again(FAULT_REQUESTS_REJECTED, "", 1));
+	/* Of the minor faults, these two reach a default receiver. */
+	fault.severity = DROVER_SEVERITY_MINOR;
+	CU_ASSERT(reports_again(FAULT_EMBEDDING_CHANGED, "", 0));
+	CU_ASSERT(reports_again(FAULT_PROMPT_TRUNCATED, "", 0));
+	CU_ASSERT(!reports_again(FAULT_MODEL_RELOADING, "", 0));
 	table_image_free(&published);
 	notices_free(&notices);
 	state_drop(rows);

@@ -442,19 +442,17 @@ receiver_outage_loses_no_fault(void)
 
 /* Check the key that ends an incident, given the audit text of its start. */
 static void
-check_key(int64_t level, const char *text, const char *key)
+check_key(const char *text, const char *key)
 {
 	const char *texts[] = { text, NULL };
 
 	begin();
-	set_level(rows, level);
 	entry.form = CONFIG_NOTIFY_PAGERDUTY;
 	now.recall = recall;
 	now.context = texts;
 	if (text == NULL) {
 		CU_ASSERT_TRUE(tells(10, NOTICE_OPEN));
 		CU_ASSERT_STRING_EQUAL(member(payload(), "dedup_key"), key);
-		set_level(rows, 17);
 	}
 	clear_fault();
 	CU_ASSERT_TRUE(tells(10, NOTICE_OVER));
@@ -465,10 +463,9 @@ check_key(int64_t level, const char *text, const char *key)
 static void
 incident_keeps_its_key_across_an_upgrade(void)
 {
-	check_key(17, NULL, "drover/n1/ollama/7/1000");
-	check_key(17, "night: open as major", "drover/n1/ollama/7/1000");
-	check_key(17, "night: open P9", "drover//7");
-	check_key(16, NULL, "drover//7");
+	check_key(NULL, "drover/n1/ollama/7/1000");
+	check_key("night: open as major", "drover/n1/ollama/7/1000");
+	check_key("night: open P9", "drover//7");
 }
 
 /* List the alerts by severity, with "+" if firing and "-" if resolved. */

@@ -203,7 +203,36 @@ stalled_log_only_delays_reports(void)
 	stop_leader(notify);
 }
 
+static void
+loss_of_leader_follows_clock(void)
+{
+	static const struct config_notify_entry plain, pager = {
+		.form = CONFIG_NOTIFY_PAGERDUTY };
+	struct notifier *notify = start_leader(1);
+	struct outlet *outlets = notify->outlets;
+	int64_t start_ms = notify->changed_ms;
+
+	for (int i = 0; i < 2; i++)
+		outlets[i] = (struct outlet){ .notify = notify,
+		    .entry = i == 0 ? &plain : &pager, .lost_ms = start_ms };
+	/* The clock has been set forward by an hour. */
+	notify->clock_offset_ms -= 3600000;
+	for (int i = 0; i < 2; i++)
+		leader_loss_update(notify, &(struct notify_nobody){
+		    .since_ms = start_ms + 3600000 });
+	CU_ASSERT_EQUAL(notify->changed_ms, start_ms + 3600000);
+	CU_ASSERT_EQUAL(outlets[1].lost_ms, start_ms);
+	CU_ASSERT_EQUAL(outlets[0].lost_ms, start_ms + 3600000);
+	outlets[0].lost_ms = 0;
+	leader_loss_load(&outlets[0]);
+	CU_ASSERT_EQUAL(outlets[0].lost_ms, start_ms + 3600000);
+	outlets[0] = outlets[1] = (struct outlet){ .lost_ms = 0 };
+	stop_leader(notify);
+}
+
 static const struct suite_test tests[] = {
+	{ "the loss of the leader follows a step of the clock",
+	    loss_of_leader_follows_clock },
 	{ "a failure during a delivery is reported",
 	    failure_during_delivery_is_reported },
 	{ "a new leader awaits the records that it has inherited",

@@ -9,8 +9,8 @@
 
 #include "core/faults/reconcile.h"
 #include "core/notify/notice.h"
+#include "core/plan/planner.h"
 #include "lib/str.h"
-#include "plan/planner.h"
 #include "rules/bar.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
@@ -34,7 +34,6 @@ static struct notices notices;
 static char title[NOTICE_TITLE_BYTES];
 static char message[FAULT_SUMMARY_BYTES];
 static int64_t room_milli;
-static bool is_old_node;
 
 static int64_t
 get_room(void *context, int64_t class, const char *target)
@@ -53,14 +52,13 @@ begin(int64_t room)
 	state_drop(rows);
 	reconcile_free(leader);
 	notices_free(&notices);
-	rows = state_of_level(FEATURE_OFFLOAD);
+	rows = state_of_level(FEATURE_NEWEST);
 	leader = reconcile_new("n1",
 	    &(struct reconcile_calls){ .room_milli = get_room });
 	now_ms = 1000000;
 	room_milli = room;
-	is_old_node = false;
 	node = (struct findings){ .run = 1, .revision = 1, .gap_ms = 30000,
-		.level = FEATURE_OFFLOAD, .standing = standing };
+		.level = FEATURE_NEWEST, .standing = standing };
 	receiver = (struct config_notify_entry){ .name = none, .class = all,
 		.node = all, .quiet = none, .delay_ms = 10000, .webhook = url,
 		.severity = CONFIG_NOTIFY_MAJOR, .group = true };
@@ -81,11 +79,8 @@ find(const char *model, bool is_major)
 static void
 send_report(void)
 {
-	char *bytes = findings_write(&node, now_ms, true), *member;
+	char *bytes = findings_write(&node, now_ms, true);
 
-	/* The leader ignores a member that it does not know. */
-	while (is_old_node && (member = strstr(bytes, "\"major\"")) != NULL)
-		member[1] = 'x';
 	CU_ASSERT_EQUAL(reconcile_store_report(leader, "n1", bytes,
 	    strlen(bytes), now_ms), 0);
 	free(bytes);
@@ -196,16 +191,6 @@ severity_ignores_spare_capacity(void)
 		CU_ASSERT_STRING_EQUAL(title,
 		    "major: model.offgpu of " TARGET " b");
 	}
-}
-
-static void
-old_node_is_rated_by_capacity(void)
-{
-	begin(0);
-	is_old_node = true;
-	find("a", false);
-	CU_ASSERT_EQUAL(run(32), 1);
-	CU_ASSERT_EQUAL(fault_of("a")->severity, MAJOR);
 }
 
 static void
@@ -533,7 +518,6 @@ other_classes_are_refused(void)
 static const struct suite_test tests[] = {
 	{ "the severity ignores spare capacity",
 	    severity_ignores_spare_capacity },
-	{ "an old node is rated by capacity", old_node_is_rated_by_capacity },
 	{ "an escalation is logged and reported at once",
 	    escalation_is_logged_and_reported_at_once },
 	{ "a new reason replaces the stored text",

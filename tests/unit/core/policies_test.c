@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "core/heal/policies.h"
+#include "core/plan/planner.h"
 #include "detect/fault.h"
 #include "lib/util.h"
-#include "plan/planner.h"
 #include "rules/plan.h"
 #include "tests/unit/suite.h"
 

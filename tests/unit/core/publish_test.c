@@ -1,5 +1,6 @@
 /* Test that core.seg grows with the number of published rows. */
 #include <inttypes.h>
+#include <math.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -278,6 +279,15 @@ processes_of_down_node_are_unknown(void)
 	CU_ASSERT_EQUAL(row.state, DROVER_PROCESS_STATE_ABSENT);
 }
 
+static void
+silent_member_has_no_gauges(void)
+{
+	struct drover_member_row row = { .voters = 3, .append_last = 2 };
+
+	gaps_silence(DROVER_TABLE_MEMBER, &row, true);
+	CU_ASSERT(row.voters == 3 && isnan(row.append_last) && isnan(row.lag));
+}
+
 /* The kernel reports the changes of a directory in their order. */
 static void
 router_has_access_before_segment_appears(void)
@@ -326,6 +336,7 @@ static const struct suite_test tests[] = {
 	    full_disk_still_publishes_rows_that_fit },
 	{ "only published events are not relayed",
 	    only_published_events_are_not_relayed },
+	{ "a silent member has no gauges", silent_member_has_no_gauges },
 };
 
 SUITE_MAIN("publishing", tests)

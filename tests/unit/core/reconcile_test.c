@@ -163,7 +163,6 @@ apply(size_t member, struct entry *entry, enum reply expected)
 {
 	static struct made made;
 	static char request[32];
-	struct downgraded_entry buffer;
 
 	entries++;
 	snprintf(request, sizeof(request), "w%u", ++requests);
@@ -172,7 +171,7 @@ apply(size_t member, struct entry *entry, enum reply expected)
 	entry->cluster_ms = cluster_ms;
 	entry->wall_ms = 1700000000000 + cluster_ms;
 	entry->version = ENTRY_VERSION;
-	make_entry(downgrade_entry(rows, entry, &buffer), &made);
+	make_entry(entry, &made);
 	CU_ASSERT_EQUAL_FATAL(rules_apply(rows,
 	    state_meta(rows)->applied_index + 1, 1, &made.entry, &changes),
 	    0);
@@ -624,17 +623,17 @@ rejected_entry_retried_after_delay(void)
 static void
 a_fault_waits_until_all_voters_know_its_class(void)
 {
-	const int64_t since = fault_kind_find(FAULT_MODEL_OFFGPU)->since;
+	const int64_t since = fault_class_level(FAULT_EMBEDDING_REFUSED);
 
 	begin(2);
 	set_level(rows, since - 1);
-	find(1, FAULT_MODEL_OFFGPU, "llama3");
+	find(1, FAULT_EMBEDDING_REFUSED, "llama3");
 	report_all(true);
 	CU_ASSERT_EQUAL(lead(0), 0);
 	set_level(rows, since);
 	CU_ASSERT_EQUAL(lead(0), 1);
-	CU_ASSERT_PTR_NOT_NULL(state_recent_fault_of(rows, FAULT_MODEL_OFFGPU,
-	    "n1", "llama3"));
+	CU_ASSERT_PTR_NOT_NULL(state_recent_fault_of(rows,
+	    FAULT_EMBEDDING_REFUSED, "n1", "llama3"));
 	end();
 }
 

@@ -540,21 +540,21 @@ static void
 settings_override_file(void)
 {
 	begin(SECOND);
-	set("collect.interval", "7s");
+	set("checks.interval", "7s");
 	reload_settings(&reload);
-	CU_ASSERT_EQUAL(INTERVAL, 7000);
+	CU_ASSERT_EQUAL(config->checks.interval_ms, 7000);
 	CU_ASSERT_EQUAL(changed, 1);
 	reload_settings(&reload);
 	CU_ASSERT_EQUAL(changed, 1);
 	/* The setting also survives a reload and a rollback of the file. */
 	write_file(MINUTE "log:\n  level: debug\n");
 	CU_ASSERT_EQUAL(run(20), RELOAD_WAITS);
-	CU_ASSERT_EQUAL(INTERVAL, 7000);
+	CU_ASSERT_EQUAL(config->checks.interval_ms, 7000);
 	AWAIT(&loop, undone == 1);
-	CU_ASSERT_EQUAL(INTERVAL, 7000);
-	unset("collect.interval");
+	CU_ASSERT_EQUAL(config->checks.interval_ms, 7000);
+	unset("checks.interval");
 	reload_settings(&reload);
-	CU_ASSERT_EQUAL(INTERVAL, 1000);
+	CU_ASSERT_EQUAL(config->checks.interval_ms, 60000);
 	end();
 }
 
@@ -562,11 +562,11 @@ static void
 invalid_setting_skipped_and_reported(void)
 {
 	begin(SECOND);
-	set("collect.interval", "soon");
-	set("log.level", "debug");
+	set("checks.interval", "soon");
+	set("cluster.voters", "5");
 	reload_settings(&reload);
-	CU_ASSERT_EQUAL(INTERVAL, 1000);
-	CU_ASSERT_EQUAL(config->log.level, CONFIG_LOG_DEBUG);
+	CU_ASSERT_EQUAL(config->checks.interval_ms, 60000);
+	CU_ASSERT_EQUAL(config->cluster.voters, 5);
 	CU_ASSERT_EQUAL(told[EVENT_CONFIG_REFUSED], 1);
 	end();
 }
@@ -577,20 +577,20 @@ setting_validated_before_storing(void)
 	char detail[256];
 
 	begin(SECOND);
-	CU_ASSERT_EQUAL(reload_judge(&reload, "collect.interval", "5s",
+	CU_ASSERT_EQUAL(reload_judge(&reload, "checks.interval", "5s",
 	    detail, sizeof(detail)), CONFIG_FITS);
 	CU_ASSERT_STRING_EQUAL(detail, "");
-	CU_ASSERT_EQUAL(reload_judge(&reload, "collect.interval", "soon",
+	CU_ASSERT_EQUAL(reload_judge(&reload, "checks.interval", "soon",
 	    detail, sizeof(detail)), CONFIG_UNFIT);
 	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "allowed"));
-	CU_ASSERT_EQUAL(reload_judge(&reload, "collect.intervall", "5s",
+	CU_ASSERT_EQUAL(reload_judge(&reload, "checks.intervall", "5s",
 	    detail, sizeof(detail)), CONFIG_UNKNOWN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "interval"));
 	CU_ASSERT_EQUAL(reload_judge(&reload, "node.name", "n9", detail,
 	    sizeof(detail)), CONFIG_NOT_LIVE);
 	/* A new value replaces the existing setting. */
-	set("collect.interval", "5s");
-	CU_ASSERT_EQUAL(reload_judge(&reload, "collect.interval", "6s",
+	set("checks.interval", "5s");
+	CU_ASSERT_EQUAL(reload_judge(&reload, "checks.interval", "6s",
 	    detail, sizeof(detail)), CONFIG_FITS);
 	end();
 }

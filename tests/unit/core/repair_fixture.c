@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/plan/restarting.h"
 #include "lib/str.h"
-#include "plan/restarting.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/suite.h"
 

@@ -348,24 +348,6 @@ rows_of_another_version_are_translated_by_name(void)
 }
 
 static void
-take_farewell(void)
-{
-	struct flight_record *record = report_farewell();
-
-	CU_ASSERT_PTR_NOT_NULL_FATAL(record);
-	CU_ASSERT_EQUAL(reported_apply(&reported, record, record->bytes),
-	    -EBADMSG);
-	CU_ASSERT_STRING_EQUAL(node()->name, "n9");
-	free(record);
-}
-
-static void
-farewell_message_resets_schema(void)
-{
-	hear_another_version(take_farewell);
-}
-
-static void
 upgrade_leaves_no_stale_rows(void)
 {
 	begin();
@@ -384,43 +366,7 @@ upgrade_leaves_no_stale_rows(void)
 	end();
 }
 
-static void
-running_direct_requests_withheld(void)
-{
-	static const struct drover_request_row rows[] = {
-		{ .id = "a", .state = DROVER_REQUEST_STATE_UNKNOWN,
-		    .attempts = NAN },
-		{ .id = "b", .state = DROVER_REQUEST_STATE_RUNNING },
-		{ .id = "c", .state = DROVER_REQUEST_STATE_DONE,
-		    .attempts = NAN },
-		{ .id = "d", .state = DROVER_REQUEST_STATE_RUNNING,
-		    .attempts = NAN } };
-	struct table_image *image = &tables[DROVER_TABLE_REQUEST];
-	const struct flight_table *table;
-	struct flight_record *record;
-
-	begin();
-	table_image_begin(image);
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-		CU_ASSERT(table_image_name(image, rows[i].id, &rows[i]) == 0);
-	table_image_end(image, NULL, NULL);
-	CU_ASSERT_EQUAL_FATAL(report_capture(&report, tables, 1), 0);
-	report_withhold_direct(&report);
-	record = report_step(&report);
-	CU_ASSERT_PTR_NOT_NULL_FATAL(record);
-	free(record);
-	table = &report.sent.tables[segment_table_part(DROVER_TABLE_REQUEST,
-	    0)];
-	CU_ASSERT_EQUAL_FATAL(table->used, 3);
-	CU_ASSERT(flight_generation(flight_row(table, 0)) == 0);
-	CU_ASSERT(flight_generation(flight_row(table, 1)) != 0);
-	CU_ASSERT(flight_generation(flight_row(table, 2)) != 0);
-	end();
-}
-
 static const struct suite_test tests[] = {
-	{ "running direct requests can be withheld",
-	    running_direct_requests_withheld },
 	{ "rows arrive as deltas", rows_arrive_as_deltas },
 	{ "an out-of-sequence delta is rejected",
 	    out_of_sequence_delta_rejected },
@@ -432,8 +378,6 @@ static const struct suite_test tests[] = {
 	    all_models_of_a_large_cluster_arrive },
 	{ "rows of another version are translated by name",
 	    rows_of_another_version_are_translated_by_name },
-	{ "a farewell message resets the schema",
-	    farewell_message_resets_schema },
 	{ "an upgrade leaves no stale rows", upgrade_leaves_no_stale_rows },
 };
 

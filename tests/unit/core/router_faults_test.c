@@ -295,16 +295,6 @@ an_outage_has_no_second_fault(void)
 }
 
 static void
-the_router_cannot_diagnose_a_fault_that_has_plans(void)
-{
-	start_outage();
-	COPY(list.rows[0].explanation, "forged");
-	CU_ASSERT_FATAL(raises_fault(true));
-	CU_ASSERT_EQUAL(faults->findings.standing->diagnosis.cause,
-	    DIAGNOSIS_NONE);
-}
-
-static void
 other_classes_are_ignored(void)
 {
 	start_outage();
@@ -370,8 +360,6 @@ static const struct suite_test tests[] = {
 	{ "an expired outage is not verified",
 	    an_expired_outage_is_not_verified },
 	{ "an outage has no second fault", an_outage_has_no_second_fault },
-	{ "the router cannot diagnose a fault that has plans",
-	    the_router_cannot_diagnose_a_fault_that_has_plans },
 	{ "other classes are ignored", other_classes_are_ignored },
 };
 

@@ -546,6 +546,7 @@ boot_node(int id, enum fault_class class, const char *name)
 static void
 power_cut_is_one_alert(void)
 {
+	setenv("TZ", "IST-5:30", 1);
 	begin();
 	entry.severity = 0;
 	boot_node(1, FAULT_NODE_BOOT, "n1");
@@ -554,7 +555,7 @@ power_cut_is_one_alert(void)
 	boot_node(3, FAULT_NODE_CRASH, "n2");
 	CU_ASSERT_EQUAL(count_alerts(600), 1);
 	HAS(body, "also down: n2");
-	HAS(body, "last seen running at 2027-01-01T03:00:00Z");
+	HAS(body, "last seen running at 2027-01-01 08:30:00 +05:30");
 	open_fault(4, FAULT_NODE_DOWN, "n3", "");
 	CU_ASSERT_EQUAL(count_alerts(600), 1);
 	boot_node(5, FAULT_NODE_CRASH, "n3");

@@ -242,6 +242,7 @@ is_equal(void)
 static void
 begin(int count)
 {
+	struct entry entry;
 	int i;
 
 	signal(SIGPIPE, SIG_IGN);
@@ -256,6 +257,8 @@ begin(int count)
 		cable_make(&servers[i].cable, servers[i].name);
 	}
 	open_server(0);
+	node_begin_level(&entry);
+	propose(&entry);
 	note(NOTES);
 	for (i = 1; i < count; i++) {
 		open_server(i);
@@ -465,7 +468,7 @@ second_has_passed_the_end(void)
 {
 	const struct row_hold *first = state_at(model_of(0), ROW_TABLE_HOLD, 0);
 
-	return servers[1].shared.watched_ms > first->until_ms;
+	return servers[1].shared.watched.holds_ms > first->until_ms;
 }
 
 static void

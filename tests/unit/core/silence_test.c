@@ -24,12 +24,12 @@ longest_configured_timeout_applies(void)
 {
 	CU_ASSERT_EQUAL(silence_with(""), 0);
 	CU_ASSERT_EQUAL(silence_with("detection: {timeout: 10s, "
-	    "failure_threshold: 3, check_interval: 5s}"), 0);
+	    "failure_threshold: 3, check_interval: 5s}"), 15000);
 	CU_ASSERT_EQUAL(silence_with("detection: {timeout: 30s}"), 30000);
 	CU_ASSERT_EQUAL(silence_with("detection: {failure_threshold: 4}"),
 	    20000);
-	CU_ASSERT_EQUAL(silence_with("detection: {check_interval: 10s}"),
-	    30000);
+	CU_ASSERT_EQUAL(silence_with("detection: {check_interval: 10s, "
+	    "failure_threshold: 3}"), 30000);
 	CU_ASSERT_EQUAL(silence_with("detection: {timeout: 1m, "
 	    "failure_threshold: 4}"), 60000);
 }

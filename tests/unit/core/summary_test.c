@@ -121,6 +121,25 @@ the_model_of_the_busiest_backend_is_shown(void)
 	CU_ASSERT_PTR_NULL(record_find_main_model(&statuses[2], 1));
 }
 
+static void
+partial_sum_is_no_zero_and_no_limit(void)
+{
+	struct backend_status statuses[2];
+	struct sample sample;
+
+	statuses[0] = backend(DROVER_BACKEND_STATE_UP, 0, NAN);
+	statuses[0].value[BACKEND_METRIC_slots_busy] = 0;
+	statuses[0].value[BACKEND_METRIC_slots_total] = 4;
+	statuses[1] = backend(DROVER_BACKEND_STATE_UP, NAN, NAN);
+	summary_of_backends(&sample, statuses, 2);
+	CU_ASSERT(isnan(sample.node[NODE_METRIC_tokens]));
+	CU_ASSERT(isnan(sample.node[NODE_METRIC_slots_busy]));
+	CU_ASSERT(isnan(sample.node[NODE_METRIC_slots_total]));
+	statuses[1].hosted = true;
+	summary_of_backends(&sample, statuses, 2);
+	CU_ASSERT_EQUAL(sample.node[NODE_METRIC_slots_total], 4);
+}
+
 static const struct suite_test tests[] = {
 	{ "direct traffic is unknown instead of zero",
 	    direct_traffic_is_unknown_instead_of_zero },
@@ -132,6 +151,8 @@ static const struct suite_test tests[] = {
 	    unresponsive_gpus_excluded_from_mean },
 	{ "the model of the busiest backend is shown",
 	    the_model_of_the_busiest_backend_is_shown },
+	{ "a partial sum is no zero and no limit",
+	    partial_sum_is_no_zero_and_no_limit },
 };
 
 SUITE_MAIN("summary", tests)

@@ -10,7 +10,7 @@
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
-#define MINUTE_MS	60000
+#define WEEK		(UNUSED_AFTER_MS / MINUTE_MS)
 #define LIBRARY		"manifests/registry.ollama.ai/library"
 
 enum { ACTIVE, DERIVED, FORGOTTEN, SPARE, MODELS };
@@ -109,10 +109,12 @@ names_the_models_that_free_space(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(found.cause, DIAGNOSIS_NONE);
-	fill_after(5);
+	fill_after(WEEK - 2);
+	CU_ASSERT_EQUAL(found.cause, DIAGNOSIS_NONE);
+	fill_after(2);
 	CU_ASSERT_STRING_EQUAL(found.explanation, "removing an unused model "
-	    "would free 3.0 MiB for forgotten:latest (no use seen in 5 min of "
-	    "monitoring), 2.0 MiB for spare:latest (no use seen in 5 min)");
+	    "would free 3.0 MiB for forgotten:latest (no use seen in 7 days of "
+	    "monitoring), 2.0 MiB for spare:latest (no use seen in 7 days)");
 	CU_ASSERT_STRING_EQUAL(found.advice, "run \"ollama rm "
 	    "forgotten:latest\" if you no longer need that model");
 	status.owner = "ai-1";
@@ -131,20 +133,16 @@ static void
 counts_only_monitored_time(void)
 {
 	begin();
-	models[FORGOTTEN].state = DROVER_MODEL_STATE_LOADED;
-	fill_after(0);
-	models[FORGOTTEN].state = DROVER_MODEL_STATE_STORED;
-	fill_after(61);
+	fill_after(WEEK - 100);
 	/* Restart the core, suspend the machine, and stop the server. */
 	unused++;
 	sample_after(UNUSED_AFTER_MS, false);
 	sample_after(UNUSED_AFTER_MS, false);
 	status.state = DROVER_BACKEND_STATE_DOWN;
-	fill_after(10);
-	CU_ASSERT_TRUE(explains("spare:latest (no use seen in 61 min"));
-	CU_ASSERT_FALSE(explains("forgotten"));
+	fill_after(300);
+	CU_ASSERT_EQUAL(found.cause, DIAGNOSIS_NONE);
 	status.state = DROVER_BACKEND_STATE_UP;
-	fill_after(UNUSED_AFTER_MS / MINUTE_MS);
+	fill_after(170);
 	CU_ASSERT_TRUE(explains("forgotten:latest (no use seen in 7 days"));
 	scratch_remove(store);
 }
@@ -156,6 +154,7 @@ counts_a_direct_request_as_use(void)
 	static struct replica_records records;
 
 	begin();
+	fill_after(WEEK);
 	records_begin(&records, &status, now_ms + MINUTE_MS, 0);
 	sources_add_logged(&records, &status, 0,
 	    &(struct request_report){ .model = "forgotten:latest" });
@@ -174,7 +173,7 @@ promises_nothing_if_a_manifest_is_unreadable(void)
 {
 	begin();
 	CU_ASSERT_EQUAL(truncate(path_of(LIBRARY "/active/latest"), 5), 0);
-	fill_after(1);
+	fill_after(WEEK);
 	CU_ASSERT_EQUAL(found.cause, DIAGNOSIS_NONE);
 	scratch_remove(store);
 }

@@ -1,16 +1,22 @@
 /* Test the path of the core's own records to the usage database. */
 #include <glob.h>
+#include <signal.h>
 #include <stdio.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <sqlite3.h>
 
 #include "core/cluster/cluster.h"
 #include "core/history/usage_records.h"
+#include "core/publish/events.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "process/grant.h"
+#include "store/usage_file.h"
+#include "store/usage_report.h"
 #include "store/usage_sql.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
@@ -22,6 +28,20 @@ static char state[SCRATCH_BYTES], runtime[SCRATCH_BYTES];
 static struct config config;
 static struct cluster cluster;
 static uv_loop_t loop;
+static int troubles;
+static struct usage_file writer;
+
+static void
+count_event(void *context, enum event_id id, const char *object,
+    const char *text)
+{
+	(void)context;
+	(void)object;
+	(void)text;
+	troubles += id == EVENT_STORE_TROUBLE;
+}
+
+static struct event_sink sink = { .emit = count_event };
 
 static const char *
 path_to(const char *directory, const char *name)
@@ -51,7 +71,9 @@ start_core(void)
 {
 	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
 	cluster = (struct cluster){ .name = "n1", .loop = &loop,
-		.config = &config };
+		.config = &config, .sink = &sink };
+	troubles = 0;
+	writer = (struct usage_file){ 0 };
 	usage_sync_start(&cluster, state, runtime);
 }
 
@@ -74,9 +96,9 @@ record_request(void)
 	struct request_batch batch = { 0 };
 
 	request_batch_add(&batch, &row, 0);
-	usage_records_write_requests(&batch, state);
+	usage_records_write_requests(&batch, state, writer.last);
 	request_batch_free(&batch);
-	usage_records_write(&records, state, "test");
+	usage_records_write(&records, &writer, state, "test");
 	CU_ASSERT_PTR_NULL(records);
 }
 
@@ -202,7 +224,138 @@ spool_replaces_an_unwritable_runtime_directory(void)
 	remove_directories();
 }
 
+static size_t
+count_gaps(void)
+{
+	struct usage_db db = { .directory = state };
+	json_t *gaps = usage_report_gaps(&db, &(struct usage_range){ USAGE_DAY,
+	    0, INT32_MAX });
+	size_t count = json_array_size(gaps);
+
+	json_decref(gaps);
+	usage_db_close(&db);
+	return count;
+}
+
+/* Write counters while files can be created, but cannot grow. */
+static void
+write_to_full_disk(struct usage_file *file)
+{
+	static const char text[] = "[" RECORD "]";
+	struct rlimit limit;
+	int error;
+
+	signal(SIGXFSZ, SIG_IGN);
+	getrlimit(RLIMIT_FSIZE, &limit);
+	setrlimit(RLIMIT_FSIZE, &(struct rlimit){ 0, limit.rlim_max });
+	error = usage_file_write(file, path_to(state, GRANT_USAGE), NULL, "r",
+	    &(struct file_piece){ text, sizeof(text) - 1 }, 1);
+	setrlimit(RLIMIT_FSIZE, &limit);
+	CU_ASSERT_NOT_EQUAL(error, 0);
+}
+
+static void
+counts_in_memory_are_stored_or_reported(void)
+{
+	enum { RESTART, REBOOT, CRASH };
+	char recent[PATH_MAX];
+
+	for (int end = RESTART; end <= CRASH; end++) {
+		struct usage_file file = { .last = true };
+
+		make_directories();
+		start_core();
+		stop_core();
+		write_to_full_disk(&file);
+		start_core();
+		CU_ASSERT_PTR_NOT_NULL(usage_sync_gap(cluster.usage, "n1"));
+		stop_core();
+		CU_ASSERT_EQUAL(count_gaps(), 0);
+		str_set(recent, sizeof(recent), path_to(runtime, RECENT));
+		if (end == CRASH)
+			close(file.marker);
+		else
+			CU_ASSERT_EQUAL(usage_file_write(&file, path_to(state,
+			    "none"), recent, "r", &(struct file_piece){
+			    "[" RECORD "]", sizeof(RECORD) + 1 }, 1), 0);
+		if (end == REBOOT)
+			scratch_remove(recent);
+		start_core();
+		stop_core();
+		CU_ASSERT_EQUAL(count_requests(), end == RESTART);
+		CU_ASSERT_EQUAL(count_gaps(), end != RESTART);
+		CU_ASSERT_EQUAL(SPOOLED_FILES() + RECENT_FILES(), 0);
+		remove_directories();
+	}
+}
+
+static void
+stop_keeps_what_the_spool_refuses(void)
+{
+	make_directories();
+	CU_ASSERT_EQUAL(mkdir(path_to(state, "usage.db"), 0700), 0);
+	start_core();
+	CU_ASSERT_EQUAL(rmdir(path_to(state, GRANT_USAGE)), 0);
+	writer.last = true;
+	record_request();
+	record_request();
+	stop_core();
+	CU_ASSERT_EQUAL(rmdir(path_to(state, "usage.db")), 0);
+	start_core();
+	stop_core();
+	CU_ASSERT_EQUAL(count_requests(), 2);
+	remove_directories();
+}
+
+static void
+idle_core_notices_a_deletion(void)
+{
+	make_directories();
+	start_core();
+	record_request();
+	while (RECENT_FILES() > 0)
+		(void)uv_run(&loop, UV_RUN_ONCE);
+	CU_ASSERT_EQUAL(unlink(path_to(state, "usage.db")), 0);
+	while (troubles == 0)
+		(void)uv_run(&loop, UV_RUN_ONCE);
+	stop_core();
+	CU_ASSERT_EQUAL(count_requests(), 1);
+	remove_directories();
+}
+
+static void
+only_a_crash_leaves_a_gap(void)
+{
+	pid_t child;
+
+	make_directories();
+	start_core();
+	stop_core();
+	usage_file_begin_run(path_to(state, GRANT_USAGE));
+	start_core();
+	CU_ASSERT_PTR_NULL(usage_sync_gap(cluster.usage, "n1"));
+	stop_core();
+	CU_ASSERT_EQUAL(count_gaps() + SPOOLED_FILES(), 0);
+	if ((child = fork()) == 0) {
+		usage_file_begin_run(path_to(state, GRANT_USAGE));
+		_exit(0);
+	}
+	CU_ASSERT_EQUAL(waitpid(child, NULL, 0), child);
+	start_core();
+	stop_core();
+	CU_ASSERT_EQUAL(count_gaps(), 1);
+	CU_ASSERT_EQUAL(SPOOLED_FILES(), 0);
+	remove_directories();
+}
+
 static const struct suite_test tests[] = {
+	{ "only a crash leaves a gap",
+	    only_a_crash_leaves_a_gap },
+	{ "counts in memory are stored or reported",
+	    counts_in_memory_are_stored_or_reported },
+	{ "a stop keeps what the spool refuses",
+	    stop_keeps_what_the_spool_refuses },
+	{ "an idle core notices a deletion", idle_core_notices_a_deletion },
 	{ "records bypass the state directory",
 	    records_bypass_the_state_directory },
 	{ "a stop moves the records to the spool",

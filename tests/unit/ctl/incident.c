@@ -9,7 +9,7 @@
 
 #include "incident.h"
 #include "lib/util.h"
-#include "privacy.h"
+#include "text/privacy.h"
 #include "shm/schema.h"
 #include "tests/unit/suite.h"
 
@@ -50,6 +50,47 @@ address_is_no_key(void)
 	    "connection to address1:11434 refused");
 	becomes("usage", "key", "127.0.0.1", "address1");
 	becomes("usage", "key", "::1", "address2");
+}
+
+static void
+programs_are_anonymous(void)
+{
+	static const char *const cases[][2] = {
+		{ "memory is full; Web Content (pid 7) has grown to 9 GiB",
+		    "memory is full; program1 (pid 7) has grown to 9 GiB" },
+		{ "the OOM killer killed node (pid 8) on this node",
+		    "the OOM killer killed program2 (pid 8) on this node" },
+		{ "the largest user is tmux: server (pid 9) with 1 GiB",
+		    "the largest user is program3 (pid 9) with 1 GiB" },
+		{ "the largest user is miner", "the largest user is program4" },
+		{ "the backend quokka (pid 3) holds 1 GiB",
+		    "the backend backend1 (pid 3) holds 1 GiB" },
+		{ "10.0.0.1 (my-agent) sent 3 requests (all)",
+		    "address1 (program5) sent 3 requests (all)" },
+		{ "sent by my-agent from a container or VM",
+		    "sent by program5 from a container or VM" },
+		{ "sent by quokka-payroll", "sent by program6" },
+		{ "user1 (payroll) sent 3", "user1 (program7) sent 3" },
+		{ "port 80 is held by Acme Payroll (pid 4)",
+		    "port 80 is held program8 (pid 4)" },
+		{ "it is slowed by tax: 2027 (pid 5)",
+		    "it is slowed program9 (pid 5)" },
+		{ "a text is cut; Web Cont", "a text is cut; program1" },
+		{ "a text is cut; it is whole", "a text is cut; it is whole" },
+	};
+
+	scrub_begin(true);
+	collect("backend", "name", "quokka");
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		becomes("fault", "text", cases[i][0], cases[i][1]);
+	becomes("request_progress", "program", "my-agent", "");
+	scrub_begin(true);
+	collect("fault", "explanation", "Acme Payroll (pid 4) holds 1 GiB");
+	collect("gpu_process", "program", "trainer");
+	becomes("fault", "text", "slow: Acme Pay", "slow: program1");
+	becomes("fault", "text", "slow; trainer", "slow; program2");
+	scrub_begin(false);
+	becomes("fault", "text", cases[0][0], cases[0][0]);
 }
 
 static void
@@ -235,6 +276,7 @@ static const struct suite_test tests[] = {
 	{ "a caller's address is no key", address_is_no_key },
 	{ "secrets and quoted text are removed", secrets_are_removed },
 	{ "names and addresses are replaced", names_are_replaced },
+	{ "programs are anonymous", programs_are_anonymous },
 	{ "requests are anonymous", requests_are_anonymous },
 	{ "no column keeps a name", no_column_keeps_a_name },
 	{ "other schemas are converted, within limits",

@@ -78,6 +78,11 @@ times_are_local_unless_they_have_a_zone(void)
 		CU_ASSERT_EQUAL(first, MIDNIGHT_S + cases[i].first * 60);
 		CU_ASSERT_EQUAL(last, NOON_S);
 	}
+	/* This hour starts at the first 03:30, and ends at the second. */
+	CU_ASSERT_EQUAL(period_parse(NULL, "2026-10-25 03:30", NOON_S, &first,
+	    &last), 0);
+	CU_ASSERT_EQUAL(first, 1792888200);
+	CU_ASSERT_EQUAL(last, first + 3600);
 }
 
 static const struct suite_test tests[] = {

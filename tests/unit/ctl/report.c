@@ -171,15 +171,8 @@ command_result_one_line(void)
 	struct ctl_options set = options_of(VERB_CONFIG_SET, pair, 2);
 	struct ctl_options start = options_of(VERB_START, nodes, 1);
 	struct ctl_options unload = options_of(VERB_UNLOAD, pair, 2);
-	struct ctl_options idle = options_of(VERB_CONFIG_SET,
-	    (char *[]){ "fault_tolerance.retry_delay", "20s" }, 2);
-	struct ctl_options router = options_of(VERB_CONFIG_SET,
-	    (char *[]){ "router.queue_time", "5s" }, 2);
 
 	shown = done;
-	CU_ASSERT_STRING_EQUAL(printed(&router, "{\"index\":7}"),
-	    "router.queue_time is 5s on all nodes, but each router uses only "
-	    "its configuration file (entry 7)\n");
 	CU_ASSERT_STRING_EQUAL(printed(&one,
 	    "{\"body\":{\"reason\":\"new fans\"},"
 	    "\"reply\":{\"number\":1000},\"index\":7}"),
@@ -191,7 +184,7 @@ command_result_one_line(void)
 	    "applied by an earlier request)\n");
 	CU_ASSERT_STRING_EQUAL(printed(&set,
 	    "{\"body\":{},\"reply\":{\"number\":1001},\"index\":8}"),
-	    "collect.interval is 2s on all nodes, unchanged "
+	    "collect.interval is 2s on all members, unchanged "
 	    "(entry 8)\n");
 	CU_ASSERT_STRING_EQUAL(printed(&start,
 	    "{\"body\":{},\"reply\":{\"number\":1001}}"),
@@ -200,10 +193,6 @@ command_result_one_line(void)
 	CU_ASSERT_STRING_EQUAL(printed(&unload,
 	    "{\"body\":{},\"reply\":{\"number\":1001}}"),
 	    "2s is unloaded on collect.interval, unchanged\n");
-	CU_ASSERT_STRING_EQUAL(printed(&idle,
-	    "{\"body\":{},\"reply\":{\"number\":1000},\"index\":9}"),
-	    "fault_tolerance.retry_delay is 20s on all nodes, and this "
-	    "parameter has no effect (entry 9)\n");
 }
 
 static void
@@ -213,21 +202,17 @@ reload(FILE *stream, const struct ctl_options *options, const json_t *value)
 	report_reload(stream, value);
 }
 
-/* Only the setting that has no effect gets the note. */
 static void
-reload_marks_ineffective_settings(void)
+reload_lists_changes(void)
 {
 	struct ctl_options options = options_of(VERB_CONFIG_RELOAD, NULL, 0);
 
 	shown = reload;
 	CU_ASSERT_STRING_EQUAL(printed(&options,
 	    "{\"reply\":{\"number\":1000},\"changes\":["
-	    "{\"path\":\"fault_tolerance.retry_delay\",\"old\":\"1s\","
-	    "\"new\":\"20s\",\"live\":true},"
 	    "{\"path\":\"collect.interval\",\"old\":\"1s\","
 	    "\"new\":\"2s\",\"live\":true}]}"),
-	    "fault_tolerance.retry_delay: 1s -> 20s (this parameter has no "
-	    "effect)\ncollect.interval: 1s -> 2s\nchanges applied\n");
+	    "collect.interval: 1s -> 2s\nchanges applied\n");
 	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options,
 	    "{\"changes\":[{\"path\":\"node.zone\",\"live\":false}]}"),
 	    "Restarting in place"));
@@ -591,7 +576,7 @@ plan_starts_with_its_summary(void)
 	*details = '\0';
 	CU_ASSERT_STRING_EQUAL(output,
 	    "plan 7: settings.restore of n1/a, proposed\n"
-	    "action: 0. restart n1/a with its last working settings\n"
+	    "action: restart n1/a with its last working settings\n"
 	    "values: A=1 (now 9)\n"
 	    "impact: requests running on n1/a will be interrupted\n"
 	    "undo:   \"droverctl rollback 7 -r REASON\" will:\n"
@@ -636,8 +621,7 @@ static const struct suite_test tests[] = {
 	    plan_explains_cost_and_undo_steps },
 	{ "a preview result is one line", preview_result_one_line },
 	{ "a command result is one line", command_result_one_line },
-	{ "a reload marks ineffective settings",
-	    reload_marks_ineffective_settings },
+	{ "a reload lists its changes", reload_lists_changes },
 	{ "a command prints its reason once", command_prints_reason_once },
 	{ "lists do not claim to be empty without a leader",
 	    lists_do_not_claim_to_be_empty_without_leader },

@@ -3,7 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "act.h"
 #include "list.h"
+#include "rules/apply.h"
+#include "rules/kind.h"
 #include "tests/unit/suite.h"
 
 static char output[4096];
@@ -66,14 +69,15 @@ crashed_backend_is_not_a_lack_of_slots(void)
 	const char *text = printed(list_request, "{\"requests\":[{"
 	    "\"state\":\"refused\",\"status\":503,\"model\":\"tiny\","
 	    "\"backend\":\"ollama\",\"attempts\":0,\"wait\":1300,"
-	    "\"outcome\":\"no_backend\","
+	    "\"outcome\":\"no_backend\",\"ttft\":2500,"
 	    "\"duration\":2500,\"cause\":\"queue\",\"why\":\"ollama on n2: "
 	    "no backend that has the model is in service\"}]}");
 
 	CU_ASSERT_PTR_EQUAL(strstr(text, "The request failed after 2.5 s, "
-	    "because no backend with tiny was up"), text);
+	    "because no suitable backend with tiny was up"), text);
 	CU_ASSERT_PTR_NULL(strstr(text, "slot"));
 	CU_ASSERT_PTR_NULL(strstr(text, "tried"));
+	CU_ASSERT_PTR_NULL(strstr(text, "TTFT"));
 	text = printed(list_request, "{\"requests\":[{\"state\":\"failed\","
 	    "\"duration\":1100,\"cause\":\"queue\","
 	    "\"outcome\":\"backend_failed\","
@@ -365,7 +369,63 @@ unknown_endpoint_is_omitted(void)
 	    "  request   for tiny\n"));
 }
 
+static void
+unknown_tokens_are_empty_cells(void)
+{
+	const char *text = printed(list_usage_csv, "{\"by\":[],\"total\":"
+	    "{\"unmetered\":5},\"usage\":[{\"requests\":5,\"errors\":0,"
+	    "\"prompt_tokens\":null,\"output_tokens\":null,\"unmetered\":5,"
+	    "\"abandoned\":0}]}");
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, ",unmetered,complete,abandoned\n"
+	    "5,0,,,,,,5,false,0\n"));
+}
+
+static void
+small_estimates_keep_their_digits(void)
+{
+#define ESTIMATES "{\"estimated_wh\":12.3456789,\"estimated_cost\":3.2123e-8}"
+	static const char report[] = "{\"by\":[],\"total\":" ESTIMATES
+	    ",\"usage\":[" ESTIMATES "]}";
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage_csv, report),
+	    ",12.3457,0.0000000321230,"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage, report), " 12.346 "));
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage, report), " 3.2e-08"));
+}
+
+static void
+restore_keeps_the_removal_of_a_voter(void)
+{
+	json_t *kept = json_array(), *found = json_pack("{s:{s:i, s:s, s:s, "
+	    "s:i}}", "id", "kind", ENTRY_NODE_REMOVE, "name", "n2", "actor",
+	    "ann", "wall_ms", 1000);
+	struct cluster_state *model = state_new();
+
+	state_set_meta(model, &(struct state_meta){
+	    .feature_level = FEATURE_NEWEST });
+	for (int i = 1; i <= 2; i++) {
+		struct row_node *node = calloc(1, sizeof(*node));
+
+		if (node == NULL)
+			abort();
+		*node = (struct row_node){ .name = { 'n', (char)('0' + i) },
+			.number = i, .state = NODE_UP, .member = MEMBER_VOTER };
+		CU_ASSERT_EQUAL(state_put(model, ROW_TABLE_NODE, node), 0);
+	}
+	CU_ASSERT_EQUAL(revocations_apply(found, model, NULL, kept), 0);
+	CU_ASSERT_EQUAL(json_array_size(kept), 1);
+	CU_ASSERT_PTR_NULL(state_node(model, "n2"));
+	state_drop(model);
+	json_decref(found);
+	json_decref(kept);
+}
+
 static const struct suite_test tests[] = {
+	{ "a restore keeps the removal of a voter",
+	    restore_keeps_the_removal_of_a_voter },
+	{ "small estimates keep their digits",
+	    small_estimates_keep_their_digits },
 	{ "an unknown endpoint is omitted", unknown_endpoint_is_omitted },
 	{ "a recurrence is listed with its own start",
 	    a_recurrence_is_listed_with_its_own_start },
@@ -397,6 +457,8 @@ static const struct suite_test tests[] = {
 	    model_shows_where_recent_requests_went },
 	{ "unexpected responses are handled safely",
 	    unexpected_responses_handled_safely },
+	{ "unknown tokens are empty cells in CSV",
+	    unknown_tokens_are_empty_cells },
 };
 
 SUITE_MAIN("ctl-served", tests)

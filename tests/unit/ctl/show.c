@@ -59,21 +59,6 @@ odd_server_version_is_marked(void)
 }
 
 static void
-released_backend_columns_keep_their_place(void)
-{
-	const char *text = printed(backends, "{\"backends\":[{\"name\":\"b\","
-	    "\"node\":\"n1\",\"kind\":\"ollama\",\"version\":\"0.9.1\","
-	    "\"state\":\"down\",\"message\":\"refused\"}]}");
-	char state[16] = "", message[16] = "", version[16] = "";
-
-	CU_ASSERT_EQUAL(sscanf(text, "%*[^\n] b n1 ollama %15s %15s %15s",
-	    state, message, version), 3);
-	CU_ASSERT_STRING_EQUAL(state, "down");
-	CU_ASSERT_STRING_EQUAL(message, "refused");
-	CU_ASSERT_STRING_EQUAL(version, "0.9.1");
-}
-
-static void
 processes(FILE *stream, const json_t *rows)
 {
 	show_table(stream, "process", rows);
@@ -274,8 +259,6 @@ static const struct suite_test tests[] = {
 	{ "unexpected responses are handled safely",
 	    unexpected_responses_handled_safely },
 	{ "an odd server version is marked", odd_server_version_is_marked },
-	{ "released backend columns keep their place",
-	    released_backend_columns_keep_their_place },
 	{ "text keeps its lines", text_keeps_its_lines },
 	{ "every column that is shown is known",
 	    every_column_that_is_shown_is_known },

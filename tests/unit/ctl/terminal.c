@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <termios.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "answer.h"
@@ -11,6 +12,7 @@
 #include "summary.h"
 #include "tests/unit/suite.h"
 #include "text.h"
+#include "when.h"
 
 #define REQUESTS	"{\"requests\":["				\
 	"{\"id\":\"n1-d6b3a57bf0001\",\"state\":\"done\",\"status\":200,"\
@@ -165,7 +167,21 @@ addresses_are_recognized(void)
 	CU_ASSERT_FALSE(server_help_is_address("logs/14:30"));
 }
 
+static void
+future_time_has_its_year(void)
+{
+	long long until_s = (long long)time(NULL) + 3 * 86400LL;
+	char json[128], date[WHEN_BYTES];
+
+	snprintf(json, sizeof(json), "{\"holds\":[{\"until\":%lld000000000}]}",
+	    until_s);
+	CU_ASSERT_PTR_NOT_NULL(strstr(print_on_terminal(120, VERB_HOLDS, json),
+	    when_format_bare(date, when_local, "%F", until_s)));
+}
+
 static const struct suite_test tests[] = {
+	{ "a future time has its year",
+	    future_time_has_its_year },
 	{ "a plan's summary omits the routing", plan_summary_omits_routing },
 	{ "an ID yields to a reason", id_yields_to_reason },
 	{ "every width fits and keeps the reason",

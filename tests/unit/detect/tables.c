@@ -107,6 +107,8 @@ every_class_has_a_detector(void)
 		    kind->number == FAULT_CHECK_CRITICAL ||
 		    kind->number == FAULT_MODEL_UNAVAILABLE ||
 		    kind->number == FAULT_MODEL_MISMATCH ||
+		    kind->number == FAULT_EMBEDDING_REFUSED ||
+		    kind->number == FAULT_EMBEDDING_CHANGED ||
 		    kind->number == FAULT_QUORUM_LOST ||
 		    kind->number == FAULT_GPU_VRAMLEAK ||
 		    kind->number == FAULT_GPU_CLOCK ||

@@ -72,6 +72,7 @@ foreach(function ask ask_delete ask_filter_error ask_router ask_unload
 	drover_table_copy drover_table_describe drover_table_find family_end
 	family_of family_of_session family_orphans family_runner holder_is_proxy
 	holder_name kill nanosleep occupant_find occupant_find_holder
+	occupant_is_router
 	owner_find poll runner_find runner_seen server_store_remember sleep
 	supervised_ends supervised_is_of_boot supervised_is_of_run
 	supervised_is_stopped supervised_lives supervised_of_pid

@@ -290,7 +290,6 @@ make_store(void)
 	write_old("blobs/" B);
 	write_old("blobs/" A "-partial-3");
 	write_old("blobs/mine");
-	write_file("blobs/" C, "x", 0644);
 	/*
 	 * When run as root, the cleanup uses the owner's rights, which suffice.
 	 */
@@ -300,16 +299,18 @@ make_store(void)
 }
 
 static int
-clean(void)
+clean_with(const char *argument)
 {
 	static struct config config;
 	struct step_context asked = { .config = &config, .directory = place,
 		.state_directory = place, .target = "n1",
-		.argument = place };
+		.argument = argument };
 
 	config.collect.model_store = place;
 	return disk_clean(&asked);
 }
+
+#define clean()	clean_with(place)
 
 static void
 only_unreferenced_files_removed(void)
@@ -331,10 +332,29 @@ only_unreferenced_files_removed(void)
 	CU_ASSERT_FALSE(is_there("blobs/" B));
 	CU_ASSERT_FALSE(is_there("blobs/" A "-partial-3"));
 	CU_ASSERT_FALSE(is_there("blobs/sha256-4039455774"));
-	/* Unknown files and recent files are kept. */
 	CU_ASSERT_TRUE(is_there("blobs/sha256-1.mine"));
 	CU_ASSERT_TRUE(is_there("blobs/mine"));
-	CU_ASSERT_TRUE(is_there("blobs/" C));
+	end();
+}
+
+static void
+only_previewed_files_removed(void)
+{
+	char argument[512];
+	struct garbage found;
+
+	begin();
+	make_store();
+	CU_ASSERT_EQUAL(garbage_find(place, &found), 0);
+	snprintf(argument, sizeof(argument), "offer=%llx %s",
+	    (long long)found.digest, place);
+	/* The model's file becomes unused after the preview. */
+	CU_ASSERT_EQUAL(unlink(path_of("manifests/host/latest")), 0);
+	CU_ASSERT_EQUAL(clean_with(argument), STEP_CODE_REFUSED);
+	CU_ASSERT_TRUE(is_there("blobs/" A) && is_there("blobs/" B));
+	CU_ASSERT_EQUAL(unlink(path_of("blobs/" A)), 0);
+	CU_ASSERT_EQUAL(clean_with(argument), STEP_CODE_DONE);
+	CU_ASSERT_FALSE(is_there("blobs/" B));
 	end();
 }
 
@@ -754,6 +774,7 @@ static const struct suite_test tests[] = {
 	    a_hook_that_others_could_have_written_is_not_run },
 	{ "only unreferenced files are removed",
 	    only_unreferenced_files_removed },
+	{ "only previewed files are removed", only_previewed_files_removed },
 	{ "a resumed download keeps its parts",
 	    resumed_download_keeps_its_parts },
 	{ "the largest unused files are named",

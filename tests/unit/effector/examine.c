@@ -352,6 +352,7 @@ filtered_error_leads_to_its_line(void)
 	CU_ASSERT_STRING_EQUAL(result.quotation,
 	    "Unable to generate [...] not found");
 	CU_ASSERT_STRING_EQUAL(result.advice, "for the whole error, run "
+	    "as root on its node: "
 	    "droverctl logs n1/one -l 1000 | grep 'Unable to generate'");
 
 	conclude_on_refusal("diary'; kill the server; '");

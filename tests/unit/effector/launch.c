@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "effector/rights/parser.h"
 #include "effector/rights/path_walk.h"
 #include "effector/server/container.h"

@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 #include "effector/message.h"
 #include "process/child.h"
 #include "rules/plan.h"

@@ -85,6 +85,19 @@ files_are_compared_with_the_process(void)
 		{ "a.yml", COMPOSE "      OLLAMA_HOST: !reset null" },
 		{ "a.yml", COMPOSE "      OLLAMA_ORIGINS: '*'", "ORIGINS" },
 		{ "a.conf", "swordfish==" },
+		{ "a.conf", SERVICE "Environment=\\\n#" KEEP "=2h \\\n C=d" },
+		{ "a.conf", SERVICE "Environment=A=b \\\r\n " KEEP "=1h\r\n" },
+		{ "a.conf", SERVICE "#A=b \\\nEnvironment=" KEEP "=2h", "=2h" },
+		{ "a.conf", SERVICE "Environment=" KEEP "=2h\nEnvironment =" },
+		{ "a.conf", "\xef\xbb\xbf" SERVICE "MemoryMax=1G" },
+		{ "a.env", "A='b\nexport " KEEP "=2h'" },
+		{ "a.yml", COMPOSE "      - ARGS=" KEEP "=2h" },
+		{ "a.yml", COMPOSE "      A: |\n        " KEEP ": 2h" },
+		{ "a.yml", COMPOSE "      { " KEEP ": 1h, A: b }" },
+		{ "a.yml", COMPOSE "      \"" KEEP "\": 2h", "=2h in a.yml" },
+		{ "a.yml", "x: &x\n  " KEEP ": 2h\n" COMPOSE "      <<: *x",
+		    "=2h in a.yml" },
+		{ "a.yml", COMPOSE "      &x { <<: *x, " KEEP ": 1h }" },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)

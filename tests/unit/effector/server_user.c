@@ -481,6 +481,7 @@ path_from_core_verified(void)
 	CU_ASSERT(exists("bob/store/" UNUSED));
 	CU_ASSERT(exists("bob/store/" USED "-partial"));
 	config.collect.model_store = other;
+	shell("touch -d 2020-01-01 bob/store/blobs/*");
 	CU_ASSERT_EQUAL(perform(disk_clean, other), STEP_CODE_DONE);
 	CU_ASSERT(!exists("bob/store/" UNUSED));
 }
@@ -663,6 +664,8 @@ expect_store_changed(bool changed)
 {
 	CU_ASSERT_EQUAL(perform(model_repair, "tiny"), STEP_CODE_REFUSED);
 	CU_ASSERT_EQUAL(exists("alice/store/" USED "-partial"), !changed);
+	/* A recent download would protect the unused blob. */
+	shell("touch -d 2020-01-01 alice/store/blobs/*");
 	CU_ASSERT_EQUAL(perform(disk_clean, config.collect.model_store),
 	    changed ? STEP_CODE_DONE : STEP_CODE_REFUSED);
 	CU_ASSERT_EQUAL(exists("alice/store/" UNUSED), !changed);

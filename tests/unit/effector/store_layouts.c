@@ -118,7 +118,7 @@ clean(void)
 {
 	struct garbage found;
 	int directory = open(store, O_RDONLY | O_DIRECTORY);
-	int error = garbage_find_at(directory, true, &found);
+	int error = garbage_remove_at(directory, 0, &found);
 
 	close(directory);
 	CU_ASSERT_EQUAL(access(unused.path, F_OK) == 0, error != 0);
@@ -227,6 +227,28 @@ unknown_layouts_prevent_cleanup(void)
 	remove_store();
 }
 
+/* A pull downloads another layer, and then verifies it. */
+static void
+resumed_download_keeps_its_layers(void)
+{
+	struct test_blob next;
+	struct garbage found;
+	char partial[128];
+
+	make_store();
+	CU_ASSERT_EQUAL(mkdir("manifests", 0755), 0);
+	next = add_blob("next");
+	snprintf(partial, sizeof(partial), "%s-partial", next.path);
+	CU_ASSERT_EQUAL(rename(next.path, partial), 0);
+	CU_ASSERT_EQUAL(utimensat(AT_FDCWD, partial, NULL, 0), 0);
+	CU_ASSERT(garbage_find(store, &found) == 0 && found.files == 0);
+	CU_ASSERT_EQUAL(rename(partial, next.path), 0);
+	CU_ASSERT(garbage_find(store, &found) == 0 && found.files == 0);
+	write_old(next.path, next.text);
+	CU_ASSERT_EQUAL(clean(), 2);
+	remove_store();
+}
+
 static const struct suite_test tests[] = {
 	{ "links and copies keep their blobs",
 	    links_and_copies_keep_their_blobs },
@@ -234,6 +256,8 @@ static const struct suite_test tests[] = {
 	{ "damaged manifests prevent cleanup",
 	    damaged_manifests_prevent_cleanup },
 	{ "unknown layouts prevent cleanup", unknown_layouts_prevent_cleanup },
+	{ "a resumed download keeps its layers",
+	    resumed_download_keeps_its_layers },
 };
 
 SUITE_MAIN("store layouts", tests)

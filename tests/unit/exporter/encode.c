@@ -233,7 +233,20 @@ events_are_log_records_of_their_node(void)
 	json_decref(whole);
 }
 
+static void
+refused_request_has_no_tokens(void)
+{
+	int error;
+	json_t *span = encoded(BEGIN "\"path\":\"/api/chat\",\"status\":404,"
+	    "\"state\":\"refused\",\"prompt_tokens\":12}", &error);
+
+	CU_ASSERT_STRING_EQUAL(attribute(span, "gen_ai.usage.input_tokens"),
+	    "");
+	json_decref(span);
+}
+
 static const struct suite_test tests[] = {
+	{ "a refused request has no tokens", refused_request_has_no_tokens },
 	{ "a request is a span in the client's trace",
 	    request_span_in_client_trace },
 	{ "only server failures are span errors",

@@ -12,7 +12,7 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 
-#include "jwt/jwt.h"
+#include "router/jwt/jwt.h"
 #include "tests/unit/jwt/sign.h"
 #include "tests/unit/suite.h"
 #include "tls/base64url.h"
@@ -320,6 +320,35 @@ weak_and_broken_keys_are_refused(void)
 	EVP_PKEY_free(small);
 }
 
+static int
+load_keys(const char *mark, char detail[JWT_DETAIL_BYTES])
+{
+	char path[64], *text = key_set();
+	struct jwt_keys *read;
+	FILE *file = tmpfile();
+	int error;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(file);
+	dprintf(fileno(file), "%s%s", mark, text);
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(file));
+	error = jwt_keys_load(path, &read, detail);
+	jwt_keys_free(read);
+	fclose(file);
+	free(text);
+	return error;
+}
+
+static void
+key_file_is_utf8(void)
+{
+	char detail[JWT_DETAIL_BYTES] = "";
+
+	begin();
+	CU_ASSERT_EQUAL(load_keys("\xef\xbb\xbf", detail), 0);
+	CU_ASSERT_EQUAL(load_keys("\xff\xfe", detail), -EILSEQ);
+	CU_ASSERT_PTR_NOT_NULL(strstr(detail, "UTF-8"));
+}
+
 static void
 signing_requires_right_secret(void)
 {
@@ -353,6 +382,7 @@ static const struct suite_test tests[] = {
 	{ "duplicate members are rejected", duplicate_members_rejected },
 	{ "weak and broken keys are refused",
 	    weak_and_broken_keys_are_refused },
+	{ "the key file is UTF-8, with an optional mark", key_file_is_utf8 },
 	{ "signing requires the right secret", signing_requires_right_secret },
 };
 

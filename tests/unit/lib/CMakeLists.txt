@@ -1,3 +1,4 @@
+drover_unit_test(lib-clock_step SOURCES clock_step.c LIBS drover-lib)
 drover_unit_test(lib-time_scale SOURCES time_scale_test.c LIBS drover-lib)
 
 # The same tests must see a scale in a build with tests, and none in a release.

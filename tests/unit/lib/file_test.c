@@ -1,6 +1,7 @@
 /* Test reading, copying and atomically replacing files. */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/text_file.h"
 #include "tests/unit/suite.h"
 
 static char directory[64], path[96], new[104];
@@ -178,7 +180,44 @@ short_reads_are_joined(void)
 	close(ends[0]);
 }
 
+static int
+load_text(struct text_file *file, const char *text, size_t length, size_t limit)
+{
+	CU_ASSERT_EQUAL(file_replace(path, 0600,
+	    &(struct file_piece){ text, length }, 1, FILE_UNSYNCED), 0);
+	return text_file_load(file, path, 0, limit);
+}
+
+static void
+text_files_must_be_utf8(void)
+{
+	static char text[300000] = "\xef\xbb\xbf";
+	struct text_file file;
+
+	begin();
+	/* Some of these characters straddle the reader's chunks. */
+	for (size_t i = 3; i < sizeof(text); i += 3)
+		memcpy(text + i, "\xc3\xa9\n", 3);
+	CU_ASSERT_EQUAL_FATAL(load_text(&file, text, sizeof(text),
+	    sizeof(text)), 0);
+	CU_ASSERT_EQUAL(strlen(file.text), sizeof(text) - 3);
+	CU_ASSERT_EQUAL(memcmp(file.text, text + 3, file.length), 0);
+	text_file_free(&file);
+	CU_ASSERT_EQUAL(load_text(&file, text, sizeof(text), sizeof(text) - 1),
+	    -EFBIG);
+	CU_ASSERT_EQUAL(load_text(&file, text, 7, SIZE_MAX), -EILSEQ);
+	CU_ASSERT_EQUAL(file.line, 2);
+	CU_ASSERT_PTR_NULL(file.text);
+	CU_ASSERT_EQUAL(text_file_load(&file, "/dev/zero", 0, SIZE_MAX),
+	    -EILSEQ);
+	CU_ASSERT_EQUAL_FATAL(load_text(&file, text, 3, SIZE_MAX), 0);
+	CU_ASSERT_STRING_EQUAL(file.text, "");
+	text_file_free(&file);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "text files must be UTF-8", text_files_must_be_utf8 },
 	{ "small files are read", small_files_are_read },
 	{ "large files are copied and loaded",
 	    large_files_are_copied_and_loaded },

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/plan/planner.h"
 #include "detect/fault.h"
-#include "plan/planner.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
 #include "tests/unit/rules/level.h"

@@ -2,9 +2,9 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/plan/planner.h"
+#include "core/plan/precondition.h"
 #include "detect/fault.h"
-#include "plan/planner.h"
-#include "plan/precondition.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/plan/placement.h"
+#include "core/plan/planner.h"
 #include "detect/fault.h"
-#include "plan/placement.h"
-#include "plan/planner.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
 

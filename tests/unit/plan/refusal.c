@@ -5,9 +5,9 @@
 
 #include <jansson.h>
 
+#include "core/plan/planner.h"
+#include "core/plan/planner_parts.h"
 #include "detect/fault.h"
-#include "plan/planner.h"
-#include "plan/planner_parts.h"
 #include "rules/fault.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"

@@ -7,8 +7,8 @@
 #include <jansson.h>
 
 #include "core/heal/verify.h"
+#include "core/plan/planner.h"
 #include "detect/fault.h"
-#include "plan/planner.h"
 #include "rules/fault.h"
 #include "rules/strategy.h"
 #include "tests/unit/rules/level.h"

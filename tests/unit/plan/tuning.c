@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "plan/draw.h"
+#include "core/plan/draw.h"
 #include "plan/trial.h"
 #include "tests/unit/suite.h"
 

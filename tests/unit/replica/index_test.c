@@ -32,8 +32,9 @@ skip_unused(const void *element)
 static void
 build(void)
 {
-	const struct replica_source source = { TABLE(nodes), TABLE(backends),
-		TABLE(models), skip_unused };
+	const struct replica_source source = { .nodes = TABLE(nodes),
+		.backends = TABLE(backends), .models = TABLE(models),
+		.get_row = skip_unused };
 
 	CU_ASSERT_EQUAL_FATAL(replica_index_build(&replicas, &source), 0);
 }

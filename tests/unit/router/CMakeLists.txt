@@ -1,7 +1,8 @@
 # router_tests(MODULE NAME...): one test for each NAME_test.c, linked with the
 # module that it tests.
 function(router_tests module)
-	string(REPLACE router-protocol protocol library drover-router-${module})
+	string(REGEX REPLACE "router-(protocol|translate)" "\\1" library
+		drover-router-${module})
 	foreach(name ${ARGN})
 		drover_unit_test(router-${name} SOURCES ${name}_test.c
 			LIBS ${library})

@@ -56,12 +56,14 @@ blocks_become_messages(void)
 	json_t *request = request_of(body, false);
 
 	snprintf(wanted, sizeof(wanted), "%s{\"role\":\"assistant\","
+	    "\"reasoning_content\":\"hm\","
 	    "\"content\":\"Well.\",%s},%s", begin, calls, end);
 	CU_ASSERT_TRUE(is(json_object_get(request, "messages"), wanted));
 	json_decref(request);
 	translator_free(translator);
 	request = request_of(body, true);
 	snprintf(wanted, sizeof(wanted), "%s{\"role\":\"assistant\","
+	    "\"reasoning\":\"hm\",\"reasoning_content\":\"hm\","
 	    "\"content\":null,%s},{\"role\":\"assistant\","
 	    "\"content\":\"Well.\"},%s", begin, calls, end);
 	CU_ASSERT_TRUE(is(json_object_get(request, "messages"), wanted));

@@ -242,12 +242,12 @@ edition_with(struct generations *generations, const char *digests)
 	struct generation *replicas = calloc(count + 1, sizeof(*replicas));
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(replicas);
-	replicas[count] = generation_of(&row, "1.0");
+	replicas[count] = generation_of(&row, NULL, "1.0");
 	strcpy(row.name, "m:latest");
 	for (i = 0; i < count; i++) {
 		row.digest[0] = (char)(digests[i] == '-' ? '\0' : digests[i]);
 		row.node[0] = (char)('a' + i);
-		replicas[i] = generation_of(&row, "1.0");
+		replicas[i] = generation_of(&row, NULL, "1.0");
 	}
 	generations_set(generations, replicas, count + 1);
 	return generations_number(generations, "m");

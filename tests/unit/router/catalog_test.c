@@ -350,9 +350,8 @@ add_server(struct catalog *catalog, enum drover_backend_kind kind,
 
 	add_backend(catalog, "a", catalog_kind(kind), NAN);
 	backend = &catalog->backends[catalog->backend_count - 1];
-	backend->server = backend_kind_published(kind);
+	backend->server = kind;
 	backend->hides_models = backend_traits(kind)->hides_models;
-	strcpy(backend->version, backend_traits(kind)->name);
 	if (model != NULL)
 		add_model(catalog, (uint32_t)catalog->backend_count - 1, model);
 	CU_ASSERT_EQUAL(catalog_order(catalog), 0);

@@ -431,13 +431,14 @@ setting_restores_deny_list(void)
 	CU_ASSERT_EQUAL(reported.landlock, 0);
 }
 
-/* Deny seccomp() and all newer calls, as an old container manager might. */
+/* Deny both calls that install filters, and all calls newer than clone3(). */
 static void
 try_in_container(void)
 {
 	struct sock_filter filter[] = {
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
 		    offsetof(struct seccomp_data, nr)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_prctl, 2, 0),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_seccomp, 1, 0),
 		BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, SYS_clone3, 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),

@@ -371,6 +371,16 @@ is_timed_after(struct request *request, int server, const char *event)
 	return !isnan(route.ttft_p50);
 }
 
+static int
+cause_after(struct request *request, uint64_t silent_ms)
+{
+	struct drover_request_row row = { .tokens = 1 };
+
+	request->worker->loop.time += silent_ms;
+	request->forward_ops->describe(request->forward, &row);
+	return row.cause;
+}
+
 static void
 route_does_not_take_role_for_first_token(void)
 {
@@ -398,6 +408,11 @@ route_does_not_take_role_for_first_token(void)
 	    "[{\"delta\":{\"role\":\"assistant\",\"content\":\"\"}}]}\n\n"));
 	CU_ASSERT_TRUE(is_timed_after(&request, server, "data: {\"choices\":"
 	    "[{\"delta\":{\"content\":\"Hello\"}}]}\n\n"));
+	/* The row shows a long silence, so that the stream has no speed. */
+	CU_ASSERT_EQUAL(cause_after(&request, 0), DROVER_DELAY_UNRECORDED);
+	CU_ASSERT_EQUAL(cause_after(&request, 10000), DROVER_DELAY_UNKNOWN);
+	request.forward->paused = true;
+	CU_ASSERT_EQUAL(cause_after(&request, 0), DROVER_DELAY_CLIENT);
 	forward_free(request.forward);
 	close_worker(worker);
 	config_free(config);

@@ -95,17 +95,19 @@ llama_server_models_become_ollama_entries(void)
 static void
 llama_server_models_listed_as_loaded(void)
 {
-	json_t *given = read_list(MERGE_PS, SCHEDULE_LLAMA_SERVER,
-	    "{\"data\":[{\"id\":\"tiny\",\"meta\":{\"n_ctx\":4096,"
-	    "\"size\":3000}},"
-	    "{\"id\":\"other\",\"status\":{\"value\":\"unloaded\"}}]}");
-	char *text = merge(MERGE_PS, &given, 1);
+	struct catalog_loaded loaded = { .id = "tiny", .size_bytes = 3000,
+		.context_tokens = 4096 };
+	const struct catalog catalog = { .loaded = &loaded, .loaded_count = 1 };
+	json_t *given = model_list_of_catalog(MERGE_PS, &catalog);
+	char *text = merge(MERGE_PS, &given, 1), *marked;
 
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "{\"models\":[{\"name\":"
 	    "\"tiny:latest\",\"model\":\"tiny:latest\",\"size\":3000,"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "\"expires_at\":"
-	    "\"2262-01-01T00:00:00Z\",\"size_vram\":0,"
-	    "\"context_length\":4096}]}"));
+	    "\"2262-01-01T00:00:00Z\",\"context_length\":4096}]}"));
+	marked = model_list_mark_unknown(text);
+	CU_ASSERT_PTR_NOT_NULL(strstr(marked, "\"size_vram\":3001}]}"));
+	free(marked);
 	free(text);
 }
 
@@ -203,7 +205,7 @@ unfinished_pull_not_listed(void)
 		{ .name = "pulled", .transfer = "id" } };
 	const struct catalog catalog = { .backends = &backend,
 		.backend_count = 1, .models = models, .model_count = 2 };
-	json_t *entries = model_list_sleeping(MERGE_TAGS, &catalog);
+	json_t *entries = model_list_of_catalog(MERGE_TAGS, &catalog);
 
 	CU_ASSERT_PTR_NOT_NULL(model_list_find(MERGE_TAGS, entries, "stored"));
 	CU_ASSERT_PTR_NULL(model_list_find(MERGE_TAGS, entries, "pulled"));

@@ -39,6 +39,7 @@ untranslatable_requests_rejected(void)
 		"{\"prompt\":\"a\",\"raw\":true,\"system\":\"b\"}",
 		"{\"prompt\":\"a\",\"raw\":true,\"images\":[\"aaaa\"]}",
 		"{\"prompt\":\"a\",\"format\":\"xml\"}",
+		"{\"prompt\":\"a\",\"tools\":[{}],\"logprobs\":true}",
 	};
 	size_t i;
 
@@ -190,10 +191,9 @@ each_option_translated(void)
 		{ "\"options\":{\"seed\":3000000000}", "seed", "852516352" },
 		{ "\"options\":{\"seed\":3000000001}", "seed", "852516353" },
 		{ "\"tools\":[{\"function\":{\"name\":\"b\"}}],"
-		    "\"logprobs\":true", "tools", "[{\"type\":\"function\","
+		    "\"logprobs\":false", "tools", "[{\"type\":\"function\","
 		    "\"function\":{\"name\":\"b\"}}]" },
-		{ "\"tools\":[{\"type\":\"function\"}],\"logprobs\":true",
-		    "logprobs", NULL },
+		{ "\"tools\":[],\"logprobs\":true", "logprobs", "true" },
 		{ "\"logprobs\":true,\"top_logprobs\":3", "top_logprobs",
 		    "3" },
 		{ "\"logprobs\":true", "logprobs", "true" },

@@ -6,8 +6,8 @@
 
 #include "../suite.h"
 #include "router/catalog/model_list.h"
-#include "router/translate/ollama.h"
 #include "schedule/schedule.h"
+#include "translate/ollama.h"
 
 #define MODELS	"{\"data\":[{\"id\":\"/srv/tiny.gguf\",\"meta\":{"	\
 	"\"n_ctx\":4096,\"n_ctx_train\":16384,\"n_embd\":64,"		\

@@ -15,6 +15,7 @@ finish(int count, enum request_result result, int status)
 {
 	entry.result = result;
 	entry.row.status = status;
+	entry.first_byte_ms = entry.row.ttft;
 	while (count-- > 0)
 		results_record(&tracker, &entry, now_ms += 1000);
 }

@@ -9,9 +9,9 @@
 #include "../suite.h"
 #include "config/backend_kind.h"
 #include "lib/json_get.h"
-#include "router/translate/chat.h"
-#include "router/translate/profile.h"
-#include "router/translate/translator.h"
+#include "translate/chat.h"
+#include "translate/profile.h"
+#include "translate/translator.h"
 
 #define HI	"'messages':[{'role':'user','content':'Hi'}]"
 #define TOO_LONG "{'error':'The maximum context length is 4096 tokens.'}"
@@ -113,15 +113,13 @@ test_options(void)
 	    "'repeat_penalty':null,'temperature':2,'top_p':1e-6,'min_p':null,"
 	    "'presence_penalty':-2,'n_keep':null,'reasoning_effort':'low',"
 	    "'stop':['a','b','c','d','e']}"));
-	CU_ASSERT(refuse(400, "body.stop: List should have at most 4 items"));
-	CU_ASSERT(has("{'stop':['a','b','c','d']}"));
 	send_to("sglang", "/api/chat", body);
 	CU_ASSERT(has("{'top_k':-1,'temperature':3}"));
 	send_to("llama-swap", "/api/chat", body);
 	CU_ASSERT(has("{'repeat_penalty':1.25,'repetition_penalty':1.25}"));
 	send_to("api.example", "/api/chat", body);
 	CU_ASSERT(has("{'top_k':null,'repeat_penalty':null,"
-	    "'chat_template_kwargs':null,'stop':['a','b','c','d']}"));
+	    "'chat_template_kwargs':null}"));
 	send_to("api.example", NULL, "{" HI ",'top_k':5,'max_tokens':'x'}");
 	CU_ASSERT(has("{'top_k':5,'max_tokens':'x'}"));
 	send_to("api.openai.com", NULL, "{" HI ",'top_k':5,'max_tokens':9}");
@@ -131,6 +129,47 @@ test_options(void)
 	CU_ASSERT(has("{'max_tokens':9,'random_seed':2,'seed':null,"
 	    "'stream_options':null}"));
 	CU_ASSERT_PTR_NULL(profile_of_kind(DROVER_BACKEND_KIND_LLAMA_SERVER));
+}
+
+static bool
+has_excess_stops(void)
+{
+	return adapt_has_excess_stops(&adaptation,
+	    (struct json_part){ source.bytes, source.length });
+}
+
+static void
+test_stops(void)
+{
+	send_to("vllm", NULL, "{" HI ",'stop':['a','b','c','d','e']}");
+	CU_ASSERT_FALSE(has_excess_stops());
+	CU_ASSERT(refuse(400, "body.stop: List should have at most 4 items"));
+	CU_ASSERT_TRUE(has_excess_stops());
+	send_to("api.openai.com", NULL, "{'stop':['a','b','c','d','e']}");
+	CU_ASSERT_TRUE(has_excess_stops());
+	send_to("api.openai.com", NULL, "{'stop':['','a','b','c','d']}");
+	CU_ASSERT_FALSE(has_excess_stops());
+	CU_ASSERT_FALSE(refuse(400, "{'error':'Unsupported parameter: stop'}"));
+	send_to("api.example", NULL, "{'stop':'','logit_bias':{'1':1}}");
+	CU_ASSERT_TRUE(refuse(400, "{'error':'Unknown: stop, logit_bias'}"));
+	CU_ASSERT(has("{'stop':null,'logit_bias':{'1':1}}"));
+	send_to("api.example", NULL, "{'logprobs':true}");
+	CU_ASSERT_FALSE(refuse(400, "{'error':'logprobs is not supported'}"));
+}
+
+static void
+test_thinking(void)
+{
+	send_to("api.openai.com", "/api/chat", "{" HI ",'think':true}");
+	adaptation.thinks = true;
+	adapt();
+	CU_ASSERT(has("{'reasoning_effort':'medium'}"));
+	CU_ASSERT_FALSE(refuse(400, "Unsupported: reasoning_effort"));
+	send_to("openai", "/api/chat", "{" HI ",'think':true}");
+	adaptation.thinks = true;
+	CU_ASSERT_FALSE(refuse(400, "Unknown: chat_template_kwargs"));
+	send_to("openai", "/api/chat", "{" HI ",'think':false}");
+	CU_ASSERT_TRUE(refuse(400, "Unknown: chat_template_kwargs"));
 }
 
 static void
@@ -271,6 +310,8 @@ test_raw_format(void)
 static const struct suite_test tests[] = {
 	{ "the format of a raw prompt is enforced", test_raw_format },
 	{ "options get the server's names and ranges", test_options },
+	{ "no stop sequence is given up", test_stops },
+	{ "a request for reasoning is not given up", test_thinking },
 	{ "JSON is requested in the server's form", test_formats },
 	{ "a chat's token limit is an upper bound", test_chat_limit },
 	{ "a raw prompt gets a limit that fits", test_raw_limit },

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/translate/chat.h"
+#include "translate/chat.h"
 
 /* Split text into reasoning and answer, feeding size bytes at a time. */
 static void

@@ -1,5 +1,6 @@
 /* Which failed requests count against the service. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "router/engine/request.h"
 #include "router/engine/request_log.h"
@@ -84,7 +85,34 @@ operators_cancellation_is_no_timeout(void)
 	CU_ASSERT_EQUAL(entry.result, RESULT_NEUTRAL);
 }
 
+static bool
+names_program(const char *user_agent, const char *program)
+{
+	struct request *request = calloc(1, sizeof(*request));
+	const struct header header = { .name = "user-agent",
+		.value = user_agent };
+	struct journal_entry entry = { 0 };
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(request);
+	request->head.headers = &header;
+	request->head.header_count = 1;
+	request_result_fill(request, &entry);
+	free(request);
+	return strcmp(entry.program, program) == 0;
+}
+
+static void
+key_is_no_program(void)
+{
+	CU_ASSERT(names_program("python-requests/2.32", "python-requests"));
+	CU_ASSERT(names_program("a-program-with-a-very-long-name",
+	    "a-program-with-a-very-l"));
+	CU_ASSERT(names_program("drover-key-Zx81Kq7Lm2Pw9Rt4Zx81Kq7L", ""));
+	CU_ASSERT(names_program("9f86d081884c7d659a2feaa0c55ad015", ""));
+}
+
 static const struct suite_test tests[] = {
+	{ "a key in the User-Agent is not kept", key_is_no_program },
 	{ "an operator's cancellation is no timeout",
 	    operators_cancellation_is_no_timeout },
 	{ "a timeout without generation counts",

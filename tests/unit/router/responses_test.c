@@ -28,6 +28,9 @@ items_become_messages(void)
 	    "{\"role\":\"user\",\"content\":[{\"type\":\"input_text\","
 	    "\"text\":\"a\"},{\"type\":\"input_text\",\"text\":\"b\"}]},"
 	    "{\"type\":\"reasoning\",\"summary\":[]},"
+	    "{\"type\":\"reasoning\",\"summary\":[{\"text\":\"h\"}]},"
+	    "{\"type\":\"reasoning\",\"summary\":[{\"text\":\"brief\"}],"
+	    "\"content\":[{\"text\":\"m\"}]},"
 	    "{\"type\":\"message\",\"role\":\"assistant\",\"content\":["
 	    "{\"type\":\"output_text\",\"text\":\"Well.\"}]},"
 	    "{\"role\":\"assistant\",\"content\":\"So.\"},"
@@ -52,6 +55,7 @@ items_become_messages(void)
 	json_t *request = request_of(body, false);
 
 	snprintf(wanted, sizeof(wanted), "%s{\"role\":\"assistant\","
+	    "\"reasoning_content\":\"h\\nm\","
 	    "\"content\":\"Well.\\nSo.\",%s},%s", begin, calls, end);
 	CU_ASSERT_TRUE(is(json_object_get(request, "messages"), wanted));
 	CU_ASSERT_TRUE(is(json_object_get(request, "stream"), "true"));
@@ -65,6 +69,7 @@ items_become_messages(void)
 	 */
 	request = request_of(body, true);
 	snprintf(wanted, sizeof(wanted), "%s{\"role\":\"assistant\","
+	    "\"reasoning\":\"h\\nm\",\"reasoning_content\":\"h\\nm\","
 	    "\"content\":null,%s},{\"role\":\"assistant\","
 	    "\"content\":\"Well.\\nSo.\"},%s", begin, calls, end);
 	CU_ASSERT_TRUE(is(json_object_get(request, "messages"), wanted));
@@ -127,6 +132,8 @@ errors_name_rejected_input(void)
 		{ "{\"input\":\"a\",\"conversation\":\"conv_1\"}",
 		    "conversation" },
 		{ "{\"input\":\"a\",\"background\":true}", "background" },
+		{ "{\"input\":\"a\",\"include\":"
+		    "[\"message.output_text.logprobs\"]}", "logprobs" },
 		{ "{\"input\":\"a\",\"prompt\":{\"id\":\"p\"}}", "prompt" },
 		{ "{\"input\":[1]}", "input.role" },
 		{ "{\"input\":[{\"type\":\"item_reference\"}]}",

@@ -58,7 +58,7 @@ ask(struct resume *resume, const char *body)
 {
 	size_t length;
 	char *request = resume_request(resume, (struct json_part){ body,
-	    strlen(body) }, 3, &length);
+	    strlen(body) }, &length);
 	char *text = request == NULL ? NULL : strndup(request, length);
 
 	free(request);
@@ -204,7 +204,7 @@ ollama_response_resumed_after_error(void)
 	    "\"eval_count\":3}\n", 1000);
 	CU_ASSERT_STRING_EQUAL(client.text, LINE("a") LINE(" b") LINE(" c")
 	    "{\"message\":{\"content\":\"\"},\"done\":true,"
-	    "\"total_duration\":3000005,\"prompt_eval_count\":7,"
+	    "\"prompt_eval_count\":7,"
 	    "\"eval_count\":5}\n");
 	resume_free(resume);
 }
@@ -284,7 +284,7 @@ only_free_text_resumed(void)
 		    "\"assistant\",\"content\":\"a\"}]}", false },
 		{ CHAT, "data: {\"choices\":[{\"delta\":{"
 		    "\"reasoning_content\":\"b\"}}]}\n\n", "{" USER "}",
-		    true },
+		    false },
 		{ "/api/chat", LINE("b"), "{\"messages\":[{\"role\":\"user\","
 		    "\"images\":[ ]},{\"role\":\"user\",\"images\":null,"
 		    "\"content\":\"images\"}]}", true },
@@ -590,19 +590,76 @@ text_continues_with_its_reasoning(void)
 	}
 }
 
+#define DELTA(members)	"data: {\"choices\":[{\"delta\":{" members "}}]}\n\n"
+
 static void
-reasoning_alone_starts_again(void)
+reasoning_is_never_repeated(void)
 {
-	static const char again[] = THOUGHT("x") LINE("y") COUNTS("10", "2");
-	struct resume *resume = resume_make("/api/chat");
+	static const char *const streams[] = {
+		DELTA("\"reasoning\":\"a\""),
+		DELTA("\"reasoning\":\"\"")
+		    DELTA("\"reasoning_content\":\"a\""),
+		DELTA("\"content\":[{\"type\":\"thinking\"}]"),
+		DELTA("\"reasoning_details\":[{}]"),
+	};
+	static const char *const restarts[] = { LINE("<think>"),
+		LINE("\\n") LINE("\\u003cthink\\u003e") };
+
+	CU_ASSERT_FALSE(is_fit("/api/chat", THOUGHT("a") THOUGHT("b"), ASKED));
+	CU_ASSERT_FALSE(is_fit("/api/generate", "{\"thinking\":\"a\"}\n",
+	    "{\"prompt\":\"a\"}"));
+	for (size_t i = 0; i < sizeof(streams) / sizeof(streams[0]); i++)
+		CU_ASSERT_FALSE(is_fit(CHAT, streams[i], ASKED));
+	for (size_t i = 0; i < sizeof(restarts) / sizeof(restarts[0]); i++) {
+		struct resume *resume = resume_make("/api/chat");
+		struct client client = { .length = 0 };
+
+		say(&client, resume, LINE("a"), 1000);
+		free(ask(resume, ASKED));
+		say(&client, resume, restarts[i], 1000);
+		CU_ASSERT(resume->failed && resume->over);
+		resume_free(resume);
+	}
+}
+
+/* Check the last event after three tokens of reasoning and one of text. */
+static void
+ends_with(const char *prompt, const char *reported, const char *expected)
+{
+	const char *const responses[RESUME_PROBES] = {
+		APPLIED("drover-probe<a>"), APPLIED("Hi<a>"), prompt };
+	struct resume *resume = resume_make(CHAT);
 	struct client client = { .length = 0 };
 
-	say(&client, resume, THOUGHT("a") THOUGHT(" b"), 1000);
-	asks(resume, LIMITED("9", ""), LIMITED("9", ""));
+	say(&client, resume, DELTA("\"reasoning\":\"\\none\"")
+	    DELTA("\"reasoning\":\" two\"") DELTA("\"reasoning\":\" more\\n\"")
+	    DELTA("\"content\":\"b\""), 1000);
+	free(ask(resume, ASKED));
+	for (int i = 0; i < RESUME_PROBES; i++)
+		(void)resume_probe_part(resume, i, responses[i],
+		    strlen(responses[i]));
+	CU_ASSERT_TRUE(resume_probe_confirm(resume));
 	client.length = 0;
-	say(&client, resume, again, 1000);
-	CU_ASSERT_STRING_EQUAL(client.text, again);
+	say(&client, resume, reported, 1000);
+	CU_ASSERT_STRING_EQUAL(client.text, expected);
 	resume_free(resume);
+}
+
+#define USAGE(before, prompt, cached, answer, total, after)		\
+	"data: {" before "\"finish_reason\":\"stop\",\"usage\":{"	\
+	"\"prompt_tokens_details\":{\"cached_tokens\":" cached "},"	\
+	"\"prompt_tokens\":" prompt ",\"completion_tokens\":" answer	\
+	",\"total_tokens\":" total "}" after "}\n\ndata: [DONE]\n\n"
+
+static void
+figures_cover_whole_response_or_are_omitted(void)
+{
+	ends_with(APPLIED("Hi<a><r>one two more</r>b"),
+	    USAGE("\"timings\":{}, ", "14", "13", "2", "16", ""),
+	    USAGE(" ", "10", "10", "6", "16", ""));
+	ends_with(APPLIED("Hi<a><r></r>b"),
+	    USAGE("", "11", "5", "2", "13", ",\"timings\":{\"prompt_n\":6}"),
+	    USAGE("", "10", "5", "6", "16", ""));
 }
 
 /* The server has begun a new message, or misreads the answer. */
@@ -646,7 +703,9 @@ call_is_never_repeated(void)
 static const struct suite_test tests[] = {
 	{ "text continues with its reasoning",
 	    text_continues_with_its_reasoning },
-	{ "reasoning alone starts again", reasoning_alone_starts_again },
+	{ "reasoning is never repeated", reasoning_is_never_repeated },
+	{ "figures cover the whole response or are omitted",
+	    figures_cover_whole_response_or_are_omitted },
 	{ "a continuation that reasons is dropped",
 	    continuation_that_reasons_is_dropped },
 	{ "a tool call is never repeated", call_is_never_repeated },

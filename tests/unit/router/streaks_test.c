@@ -41,6 +41,7 @@ submit(struct journal_entry *entry, int count, int64_t pause_ms)
 {
 	while (count-- > 0) {
 		(void)advance(pause_ms + (int64_t)entry->row.duration);
+		entry->first_byte_ms = entry->row.ttft;
 		results_record(&tracker, entry, now_ms);
 	}
 }

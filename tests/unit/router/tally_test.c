@@ -45,7 +45,9 @@ non_streaming_response_needs_the_timing_of_its_server(void)
 	reset();
 	tally_ended(&tally, &entry, now_ms);
 	CU_ASSERT(isnan(step().ttft_p95));
-	entry.facts.report.generation_ms = 820;
+	entry.row.state = DROVER_REQUEST_STATE_DONE;
+	entry.row.tokens = 9;
+	entry.row.ttft = 80;
 	tally_ended(&tally, &entry, now_ms);
 	CU_ASSERT_DOUBLE_EQUAL(step().ttft_p95, 80, 8);
 }
@@ -170,7 +172,7 @@ static void
 successor_collects_each_count_once(void)
 {
 	static struct tally successor;
-	char directory[SCRATCH_BYTES];
+	char directory[SCRATCH_BYTES], disk[SCRATCH_BYTES];
 	time_t checked_s = 0;
 
 	scratch_make(directory, "handover");
@@ -183,6 +185,13 @@ successor_collects_each_count_once(void)
 		step();
 		handover_save(&tally, directory, i == 2);
 	}
+	/* A reboot replaces the runtime directory. */
+	scratch_make(disk, "handover");
+	handover_move(directory, disk, true);
+	scratch_remove(directory);
+	scratch_make(directory, "handover");
+	handover_move(disk, directory, false);
+	CU_ASSERT_EQUAL(remove(disk), 0);
 	handover_collect(&successor, directory, &checked_s);
 	handover_collect(&successor, directory, &checked_s);
 	CU_ASSERT_EQUAL_FATAL(successor.count, 1);

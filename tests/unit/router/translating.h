@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 #include "../suite.h"
-#include "router/translate/translator.h"
+#include "translate/translator.h"
 
 #define EVENT(json)	"data: " json "\n\n"
 #define DELTA(json)	EVENT("{\"choices\":[{\"delta\":" json "}]}")

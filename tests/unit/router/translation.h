@@ -10,7 +10,7 @@
 
 #include "../suite.h"
 #include "indexed.h"
-#include "router/translate/ollama.h"
+#include "translate/ollama.h"
 
 static struct translation *translation;
 

@@ -407,6 +407,27 @@ entry_kind_requires_feature_level(void)
 }
 
 static void
+upgrade_removes_obsolete_settings(void)
+{
+	static const char *const names[] = { "fault_tolerance.max_retries",
+		"recovery.max_retries" };
+	struct entry entry;
+
+	begin();
+	set_level(rows, FEATURE_EMBEDDINGS - 1);
+	for (size_t i = 0; i < 2; i++) {
+		new_entry(&entry, ENTRY_CONFIG_SET);
+		entry_add_target(&entry, names[i]);
+		entry_add_text(&entry, ARGUMENT_VALUE, "3");
+		CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
+	}
+	CU_ASSERT_EQUAL(raise_level(FEATURE_EMBEDDINGS, FEATURE_EMBEDDINGS),
+	    REPLY_OK);
+	CU_ASSERT_PTR_NULL(state_setting(rows, names[0]));
+	CU_ASSERT_PTR_NOT_NULL(state_setting(rows, names[1]));
+}
+
+static void
 repeated_request_returns_first_result(void)
 {
 	struct entry entry;
@@ -508,6 +529,8 @@ static const struct suite_test tests[] = {
 	{ "settings and notes are stored", settings_and_notes_stored },
 	{ "an entry kind requires its feature level",
 	    entry_kind_requires_feature_level },
+	{ "an upgrade removes the settings that have no effect",
+	    upgrade_removes_obsolete_settings },
 	{ "a repeated request returns its first result",
 	    repeated_request_returns_first_result },
 	{ "requests are forgotten by age and by number",

@@ -489,6 +489,8 @@ make_join(struct log_maker *log, struct texts *texts, struct entry *entry)
 	make_invitation(log, texts, entry);
 }
 
+#include "tests/unit/rules/generate_embedding.inc"
+
 static void
 make_placement(struct log_maker *log, struct texts *texts, struct entry *entry)
 {
@@ -693,20 +695,18 @@ static void (*const makers[])(struct log_maker *log, struct texts *texts,
 	[ENTRY_INVITATION_PUT] = make_invitation,
 	[ENTRY_INVITATION_REVOKE] = make_invitation,
 	[ENTRY_NODE_JOIN] = make_join,
-	[ENTRY_NODE_REMOVE] = make_member,
-	[ENTRY_NODE_SEAT] = make_member,
+	[ENTRY_NODE_REMOVE] = make_member, [ENTRY_NODE_SEAT] = make_member,
 	[ENTRY_CLUSTER_TRANSFER] = make_member,
-	[ENTRY_NODE_PIN] = make_pin,
+	[ENTRY_NODE_PIN] = make_pin, [ENTRY_EMBEDDING_PUT] = make_embedding,
 	[ENTRY_KEY_PUT] = make_key, [ENTRY_KEY_REVOKE] = make_key,
 	[ENTRY_PLACEMENT_PUT] = make_placement,
 	[ENTRY_PLACEMENT_REMOVE] = make_placement,
 	[ENTRY_ALIAS_PUT] = make_placement, [ENTRY_HOST_ADD] = make_placement,
 	[ENTRY_ALIAS_REMOVE] = make_placement,
 	[ENTRY_HOST_REMOVE] = make_placement,
-	[ENTRY_KEY_ROTATE] = make_key,
+	[ENTRY_KEY_ROTATE] = make_key, [ENTRY_MODEL_ACCEPT] = make_embedding,
 	[ENTRY_STATE_MENDED] = make_word, [ENTRY_CONFIG_RELOAD] = make_word,
-	[ENTRY_BACKUP_TAKEN] = make_word,
-	[ENTRY_AUTHORITY_GIVEN] = make_word,
+	[ENTRY_BACKUP_TAKEN] = make_word, [ENTRY_AUTHORITY_GIVEN] = make_word,
 };
 
 /* Favor entries that advance a plan over those that end it. */

@@ -154,6 +154,38 @@ alias_changes_and_refusals_are_audited(void)
 	CU_ASSERT_STRING_EQUAL(audit.note, "chat");
 }
 
+static int
+record_weights(const char *identity, int64_t version)
+{
+	new_entry(&entry, ENTRY_EMBEDDING_PUT);
+	entry.caller.role = ROLE_SYSTEM;
+	entry.caller.via = VIA_SYSTEM;
+	entry_add_text(&entry, ARGUMENT_DEVICE, "embed");
+	entry_add_text(&entry, ARGUMENT_HASH, identity);
+	entry_add_number(&entry, ARGUMENT_ID, version);
+	return apply(&entry);
+}
+
+static void
+leader_cannot_undo_accepted_weights(void)
+{
+	const struct row_embedding *row;
+
+	begin(FEATURE_EMBEDDINGS - 1);
+	CU_ASSERT_EQUAL(record_weights("old", 0), REPLY_LEVEL_TOO_LOW);
+	begin(FEATURE_EMBEDDINGS);
+	CU_ASSERT_EQUAL(record_weights("old", 0), REPLY_OK);
+	new_entry(&entry, ENTRY_MODEL_ACCEPT);
+	entry_add_target(&entry, "n2/ollama");
+	entry_add_text(&entry, ARGUMENT_DEVICE, "embed");
+	entry_add_text(&entry, ARGUMENT_HASH, "new");
+	CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
+	CU_ASSERT_EQUAL(record_weights("old", 1), REPLY_UNCHANGED);
+	row = state_at(rows, ROW_TABLE_EMBEDDING, 0);
+	CU_ASSERT_STRING_EQUAL(row->identity, "new");
+	CU_ASSERT_STRING_EQUAL(row->holders, "n2/ollama");
+}
+
 static const struct suite_test tests[] = {
 	{ "an update keeps omitted fields", update_keeps_omitted_fields },
 	{ "an invalid placement is rejected", invalid_placement_rejected },
@@ -161,6 +193,8 @@ static const struct suite_test tests[] = {
 	    unforced_drain_waits_for_moving_model },
 	{ "alias changes and refusals are audited",
 	    alias_changes_and_refusals_are_audited },
+	{ "the leader cannot undo accepted weights",
+	    leader_cannot_undo_accepted_weights },
 };
 
 SUITE_MAIN("rules-placement", tests)

@@ -118,7 +118,8 @@ nothing_exceeds_current_feature_level(void)
 	for (i = 0; (kind = kind_at(i)) != NULL; i++)
 		CU_ASSERT_TRUE(kind->since <= FEATURE_NEWEST);
 	for (i = 0; (fault = fault_kind_at(i)) != NULL; i++)
-		CU_ASSERT_TRUE(fault->since <= FEATURE_NEWEST);
+		CU_ASSERT_TRUE(fault_class_level(fault->number) <=
+		    FEATURE_NEWEST);
 	for (number = 1; (effect = strategy_effect(number)) != NULL; number++)
 		CU_ASSERT_TRUE(effect->level <= FEATURE_NEWEST);
 	CU_ASSERT_TRUE(number > 16);

@@ -107,7 +107,7 @@ bed_interrupts(struct bed *bed, const struct ticket *ticket)
 size_t
 bed_takers(struct bed *bed, const char *model, unsigned int kinds)
 {
-	struct replica_needs needs = { 0 };
+	struct replica_needs needs = { .embeds = true };
 
 	return schedule_takers(bed->schedule, model, kinds, &needs,
 	    bed->now_ms);

@@ -93,12 +93,14 @@ miss_can_be_faster_than_baseline(void)
 	    .repeated = 0.99f);
 	EXPECT(PROMPT, known, STREAM(2400, 2000), .prompt_tokens = 7800,
 	    .repeated = 0.8f);
-	EXPECT(PROMPT, known, STREAM(2400, 2000), .prompt_tokens = 7800,
+	EXPECT(UNKNOWN, known, STREAM(2400, 2000), .prompt_tokens = 7800,
 	    .repeated = 0.99f, .ahead = 1, .slot_ms = 200);
 	EXPECT(CACHE, known, STREAM(2400, 2000), .prompt_tokens = 7800,
 	    .repeated = 0.99f, .ahead = 1, .slot_ms = 1200);
-	EXPECT(PROMPT, known, STREAM(900, 2000), .prompt_tokens = 7800,
+	EXPECT(UNKNOWN, known, STREAM(900, 2000), .prompt_tokens = 7800,
 	    .repeated = 0.99f);
+	EXPECT(UNKNOWN, none, STREAM(9000, 2000), .prompt_tokens = 7800,
+	    .repeated = 0.9f);
 }
 
 static void
@@ -125,6 +127,24 @@ non_streaming_response_is_split_if_possible(void)
 	    .tokens = 8);
 	EXPECT(LOAD, none, .backend_ms = 3000, .complete = true, .cold = true,
 	    .tokens = 8, .report.generation_ms = 200);
+	EXPECT(UNKNOWN, known, .backend_ms = 9000, .complete = true,
+	    .tokens = 100, .prompt_tokens = 200);
+	EXPECT(PROMPT, known, .backend_ms = 9000, .complete = true,
+	    .tokens = 100, .prompt_tokens = 7000);
+	EXPECT(UNKNOWN, (struct delay_baseline){ .token_ms = 20 },
+	    .backend_ms = 9000, .complete = true, .tokens = 100,
+	    .prompt_tokens = 7000);
+	EXPECT(UNKNOWN, (struct delay_baseline){ .token_ms = 20 },
+	    .backend_ms = 60000, .complete = true, .tokens = 100,
+	    .prompt_tokens = 200);
+	/* Generation is slow, and the prompt is or may be in the cache. */
+	EXPECT(UNKNOWN, known, .backend_ms = 9000, .complete = true,
+	    .tokens = 100, .prompt_tokens = 7000, .report.cached = 6900);
+	EXPECT(UNKNOWN, known, .backend_ms = 9000, .complete = true,
+	    .tokens = 100, .prompt_tokens = 7000, .repeated = 0.95f);
+	EXPECT(CACHE, known, .backend_ms = 9000, .complete = true,
+	    .tokens = 100, .prompt_tokens = 7000, .repeated = 0.95f,
+	    .moved = true);
 }
 
 static void

@@ -290,6 +290,54 @@ displaced_request_spares_other_model(void)
 	bed_free(&bed);
 }
 
+/* The model "tiny" is loaded and busy, and the model "other" is not loaded. */
+static void
+occupy(struct bed *bed, struct ticket *ticket, uint16_t models_max)
+{
+	make_bed(bed, 1);
+	bed->backends[0].kind = SCHEDULE_LLAMA_SERVER;
+	bed->backends[0].slots = 4;
+	bed->models[0].models_max = models_max;
+	bed->models[bed->model_count++] = (struct schedule_model){
+		.name = "other", .models_max = models_max };
+	bed_take(bed);
+	*ticket = bed_ticket();
+	CU_ASSERT_EQUAL(bed_ask(bed, ticket), TICKET_RUNS);
+}
+
+static void
+load_waits_for_busy_model(void)
+{
+	struct ticket first, second = bed_ticket(), third = bed_ticket();
+	struct bed bed;
+
+	second.model = "other";
+	occupy(&bed, &first, 1);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &second), TICKET_WAITS);
+	CU_ASSERT_PTR_NULL(run_for(&bed, 60000));
+	/* Later requests must not keep the first model busy. */
+	CU_ASSERT_EQUAL(bed_ask(&bed, &third), TICKET_WAITS);
+	bed_end(&bed, &first, TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 100), &second);
+	/* The table still shows the first model as loaded. */
+	CU_ASSERT_PTR_NULL(run_for(&bed, 5000));
+	report_swap(&bed);
+	CU_ASSERT_PTR_NULL(run_for(&bed, 5000));
+	bed_end(&bed, &second, TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 100), &third);
+	CU_ASSERT_EQUAL(third.state, TICKET_RUNS);
+	bed_free(&bed);
+
+	second = bed_ticket();
+	second.model = "other";
+	occupy(&bed, &first, 1);
+	CU_ASSERT_TRUE(first.result.needs_models_max);
+	schedule_set_models_max(bed.schedule, "here", "a", "tiny", 2);
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &second), TICKET_RUNS);
+	bed_free(&bed);
+}
+
 static void
 brief_swap_is_not_called_crash(void)
 {
@@ -595,6 +643,7 @@ pinned_response_resumes_on_its_backend(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a load waits for a busy model", load_waits_for_busy_model },
 	{ "a request is served after a restart",
 	    request_is_served_after_restart },
 	{ "the wait ends with its cause", wait_ends_with_cause },

@@ -32,8 +32,8 @@ eligible_backends_counted(void)
 	bed.models[0].identity.digest = bed.models[1].identity.digest = 1;
 	bed.models[2].identity.digest = 2;
 	bed_take(&bed);
-	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 3);
-	bed.models[2].identity.digest = 1;
+	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 2);
+	bed.models[2].identity.digest = bed.models[3].identity.digest = 1;
 	bed.models[3].leaving = true;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 3);

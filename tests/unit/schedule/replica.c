@@ -195,13 +195,121 @@ parts_stay_with_one_server_version(void)
 
 	begin(0, 0, 0);
 	for (i = 0; i < 3; i++)
-		bed.models[i].identity =
-		    (struct replica_identity){ 1, 1, i == 1 ? 9 : 24 };
+		bed.models[i].identity = (struct replica_identity){ .digest = 1,
+			.weights = 1, .server = i == 1 ? 9 : 24 };
 	bed_take(&bed);
+	part.needs.embeds = true;
 	CU_ASSERT_EQUAL(schedule_takers(bed.schedule, "tiny", SCHEDULE_ANY,
 	    &part.needs, bed.now_ms), 2);
 	part.spreads = true;
 	CU_ASSERT(goes_to(part, "ac"));
+	bed_free(&bed);
+}
+
+/* Give the replicas these weights, where "?" is unknown. */
+static void
+set_weights(const char *weights)
+{
+	for (uint32_t i = 0; i < 3; i++)
+		bed.models[i].identity = (struct replica_identity){
+			.origin = 256 * (i + 1) + (uint32_t)weights[i],
+			.weights = weights[i] == '?' ? 0 :
+			    (uint32_t)weights[i] };
+	bed_take(&bed);
+}
+
+static struct ticket
+embedding_ticket(void)
+{
+	struct ticket ticket = bed_ticket();
+
+	ticket.needs.embeds = true;
+	return ticket;
+}
+
+static void
+embeddings_need_proven_weights(void)
+{
+	begin(0, 0, 0);
+	set_weights("x?x");
+	CU_ASSERT(goes_to(embedding_ticket(), "ac"));
+	bed_free(&bed);
+	begin(0, 0, 0);
+	set_weights("???");
+	CU_ASSERT(goes_to(embedding_ticket(), "a"));
+	bed_free(&bed);
+	begin(0, 0, 0);
+	set_weights("xyz");
+	CU_ASSERT(goes_to(bed_ticket(), "abc"));
+	bed_free(&bed);
+}
+
+/* This is all that a cluster with an older member has. */
+static void
+router_keeps_unrecorded_weights(void)
+{
+	struct ticket ticket = embedding_ticket();
+	struct schedule_embedding state;
+
+	begin(0, 0, 0);
+	set_weights("xxx");
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+	bed_end(&bed, &ticket, TICKET_NEUTRAL, false);
+	bed.backends[2].in_service = false;
+	set_weights("yyx");
+	ticket = embedding_ticket();
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
+	CU_ASSERT(schedule_embedding(bed.schedule, "tiny", &state));
+	CU_ASSERT_PTR_NOT_NULL(strstr(state.rival, "/a"));
+	bed.backends[2].in_service = true;
+	set_weights("yyy");
+	CU_ASSERT(goes_to(embedding_ticket(), "abc"));
+	bed_free(&bed);
+}
+
+static void
+embeddings_wait_for_the_record(void)
+{
+	struct ticket ticket = embedding_ticket();
+
+	bed_make(&bed, 3);
+	for (size_t i = 0; i < 3; i++)
+		strcpy(bed.models[i].name, "new");
+	ticket.model = "new";
+	bed.models[0].record = SCHEDULE_UNREAD;
+	set_weights("xyx");
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_WAITS);
+	bed.models[0].record = SCHEDULE_RECORDED;
+	bed.models[0].recorded.weights = 'y';
+	bed_take(&bed);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &ticket);
+	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "b");
+	bed_end(&bed, &ticket, TICKET_NEUTRAL, false);
+	/* The core restarts, and has not read the state yet. */
+	bed.models[0].record = SCHEDULE_UNREAD;
+	bed.models[0].recorded.weights = 0;
+	bed_take(&bed);
+	ticket = embedding_ticket();
+	ticket.model = "new";
+	CU_ASSERT(goes_to(ticket, "b"));
+	bed_free(&bed);
+}
+
+static void
+stream_waits_for_restarted_server(void)
+{
+	struct ticket ticket = bed_ticket();
+
+	begin(0, 0, 0);
+	set_weights("???");
+	ticket.needs.like = bed.models[1].identity;
+	bed.models[1].identity.is_stale = true;
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_WAITS);
+	set_weights("???");
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &ticket);
+	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "b");
+	bed_end(&bed, &ticket, TICKET_NEUTRAL, false);
 	bed_free(&bed);
 }
 
@@ -259,6 +367,53 @@ long_prompt_only_loads_unverified_replica(void)
 	bed_free(&bed);
 }
 
+/* Neither replica has been loaded, so both claim the trained context size. */
+static void
+first_long_prompt_awaits_context(void)
+{
+	struct ticket ticket = ticket_for(9000, 0);
+	int first;
+
+	bed_make(&bed, 2);
+	bed.options.queue_ms = SCHEDULE_PATIENT;
+	bed.rule.ttft_ms = bed.rule.tpot_ms = 0;
+	for (int i = 0; i < 2; i++) {
+		bed.models[i].loaded = false;
+		bed.models[i].context_limit = 32768;
+	}
+	bed.backends[0].in_service = bed.backends[1].in_service = false;
+	bed_take(&bed);
+	bed.backends[0].in_service = bed.backends[1].in_service = true;
+	bed_take(&bed);
+	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+	CU_ASSERT_FATAL(ticket.result.load_only);
+	first = ticket.result.backend[0] - 'a';
+	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_LEFT, true),
+	    TICKET_WAITS);
+	/* A large model takes many minutes to load from a slow disk. */
+	for (int i = 0; i < 10; i++) {
+		bed.now_ms += 60000;
+		CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
+		schedule_load_continues(bed.schedule, "here",
+		    first == 0 ? "a" : "b", "tiny", bed.now_ms);
+	}
+	bed.models[first].loaded = true;
+	bed.models[first].context_limit = bed.models[first].context = 4096;
+	bed_take(&bed);
+	CU_ASSERT_PTR_EQUAL_FATAL(schedule_next(bed.schedule, bed.now_ms),
+	    &ticket);
+	CU_ASSERT_EQUAL(ticket.result.backend[0], 'b' - first);
+	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_LEFT, true),
+	    TICKET_WAITS);
+	/* After a failed load, the request itself gets the server's error. */
+	schedule_load_ended(bed.schedule, "here", first == 0 ? "b" : "a",
+	    "tiny", false, bed.now_ms);
+	bed.now_ms += 100;
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &ticket);
+	CU_ASSERT(ticket.state == TICKET_RUNS && !ticket.result.load_only);
+	bed_free(&bed);
+}
+
 static void
 dimensions_are_not_relaxed(void)
 {
@@ -281,6 +436,8 @@ dimensions_are_not_relaxed(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "the first long prompt awaits the context size",
+	    first_long_prompt_awaits_context },
 	{ "a long prompt only loads an unverified replica",
 	    long_prompt_only_loads_unverified_replica },
 	{ "dimensions are not relaxed", dimensions_are_not_relaxed },
@@ -297,6 +454,12 @@ static const struct suite_test tests[] = {
 	    only_rejection_rules_server_out },
 	{ "parts stay with one server version",
 	    parts_stay_with_one_server_version },
+	{ "embeddings need proven weights", embeddings_need_proven_weights },
+	{ "a router keeps unrecorded weights",
+	    router_keeps_unrecorded_weights },
+	{ "embeddings wait for the record", embeddings_wait_for_the_record },
+	{ "a stream waits for a restarted server",
+	    stream_waits_for_restarted_server },
 	{ "a larger server of another kind is preferred",
 	    larger_server_of_other_kind_is_preferred },
 };

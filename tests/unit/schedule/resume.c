@@ -39,9 +39,12 @@ only_same_weights_continue(void)
 	struct bed bed;
 
 	bed_make(&bed, 3);
-	bed.models[0].identity = (struct replica_identity){ 1, 7, 1 };
-	bed.models[1].identity = (struct replica_identity){ 2, 8, 1 };
-	bed.models[2].identity = (struct replica_identity){ 3, 7, 2 };
+	bed.models[0].identity = (struct replica_identity){ .digest = 1,
+		.weights = 7, .server = 1 };
+	bed.models[1].identity = (struct replica_identity){ .digest = 2,
+		.weights = 8, .server = 1 };
+	bed.models[2].identity = (struct replica_identity){ .digest = 3,
+		.weights = 7, .server = 2 };
 	bed.backends[1].in_service = bed.backends[2].in_service = false;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);

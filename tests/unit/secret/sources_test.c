@@ -69,6 +69,70 @@ secrets_outlast_the_process(void)
 }
 
 static void
+key_files_are_read(void)
+{
+	static const char keys[] = "# the medlar\r\ndamson1\r\ngreengage\n";
+	struct config_backend_entry backend = *owner_make_backend("four",
+	    "http://127.0.0.1:1");
+	char state[SCRATCH_BYTES], path[256];
+	struct secret_set set = { .digest_count = 0 };
+	pid_t server;
+
+	scratch_make(state, "secret-sources");
+	snprintf(path, sizeof(path), "%s/keys", state);
+	CU_ASSERT_EQUAL(file_save(path, 0600,
+	    &(struct file_piece){ keys, strlen(keys) }, 1), 0);
+	if ((server = fork()) == 0) {
+		if (chdir(state) == 0)
+			execle("/bin/sh", "sh", "-c", "kill -STOP $$", "sh",
+			    "--api-key-file", "keys", NULL,
+			    (const char *[]){ NULL });
+		_exit(1);
+	}
+	CU_ASSERT_FATAL(server > 0 && waitpid(server, NULL, WUNTRACED) > 0);
+	server_secrets_read(&set, state, &backend, &no_owner, server);
+	expect(&set, "damson1 or greengage or medlar", "* or * or medlar");
+	(void)kill(server, SIGKILL);
+	(void)waitpid(server, NULL, 0);
+	scratch_remove(state);
+}
+
+static void
+log_lines_lose_only_prompts(void)
+{
+#define OLLAMA(level)	"2026-01-02T03:04:05+00:00 ollama[7]: time=2026 " \
+	"level=" level " source=a.go:1 msg="
+	/* A line, and what remains unless that is the whole line. */
+	static const char *const cases[][2] = {
+		{ OLLAMA("DEBUG") "\"chat request\" prompt=\"a \\\" model=b\"",
+		    OLLAMA("DEBUG") "\"chat request\" prompt=\"[...]\"" },
+		{ OLLAMA("WARN") "\"bad tag\" raw=medlar limit=4096",
+		    OLLAMA("WARN") "\"bad tag\" raw=[...] limit=4096" },
+		{ "INFO 01-02 03:04:05 [a.py:1] prompt: 'the server failed'",
+		    "INFO 01-02 03:04:05 [a.py:1] prompt: [...]" },
+		{ "my neighbour Medlar", "[...]" },
+		{ "slot process_toke: id  0 | task 4 | n_gen = 3, next token: "
+		    "1 'Medlar'", "slot [...]'" },
+		{ OLLAMA("ERROR") "\"error loading llama server\" error=\""
+		    "llama runner process has terminated: exit status 2\"" },
+		{ OLLAMA("INFO") "\"inference compute\" name=\"RTX 4090\"" },
+		{ "CUDA error: out of memory" },
+		{ "print_info: general.name     = Medlar" },
+		{ "[GIN] 2026/01/02 - 03:04:05 | 500 | ::1 | POST \"/x\"" },
+	};
+	char line[512];
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		str_clip(line, sizeof(line), cases[i][0]);
+		quote_filter_line(line, sizeof(line));
+		if (strcmp(line, cases[i][cases[i][1] != NULL]) != 0) {
+			printf("%s\n", line);
+			CU_FAIL("wrong line");
+		}
+	}
+}
+
+static void
 containers_have_secrets(void)
 {
 	json_t *container = json_pack("{s:[s,s,s,i,s,s], s:{s:[s,s]}}", "Args",
@@ -131,6 +195,8 @@ unusual_words_are_omitted_without_the_unit(void)
 
 static const struct suite_test tests[] = {
 	{ "secrets outlast the process", secrets_outlast_the_process },
+	{ "key files are read", key_files_are_read },
+	{ "log lines lose only prompts", log_lines_lose_only_prompts },
 	{ "containers have secrets", containers_have_secrets },
 	{ "errors of steps are filtered", errors_of_steps_are_filtered },
 	{ "unusual words are omitted if the unit cannot be read",

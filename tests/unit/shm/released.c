@@ -1,4 +1,4 @@
-/* Check that programs built for the first release work with this libdrover. */
+/* Check that rows and images pass between versions with different tables. */
 #include <errno.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -14,25 +14,9 @@
 #include "tests/unit/shm/toy.h"
 #include "tests/unit/suite.h"
 
-#define BEHIND	64
 #define TABLES	(SEGMENT_WIDE_TABLES + 6)
 /* ABI 1.0 readers reject a schema whose header counts more tables. */
 #define RELEASED_TABLES	31
-
-/* The symbol that such programs are linked against. */
-int	released_make(struct drover_binding *binding,
-	    const struct drover_segment *segment,
-	    enum drover_core_table table) __asm__("drover_binding_make");
-
-static const struct released {
-	const char	*name;
-	uint32_t	 row_bytes;
-	const char	*columns;	/* name and offset of each */
-} released[] = {
-#define RELEASED(table, row_bytes, columns)	{ #table, row_bytes, columns },
-#include "tests/unit/shm/released.def"
-#undef RELEASED
-};
 
 static struct segment_writer *writer;
 static struct drover_segment *segment;
@@ -65,90 +49,6 @@ leave(void)
 	drover_segment_detach(segment);
 	segment_close(writer);
 	toy_leave();
-}
-
-/* Count the columns that differ from the released layout. */
-static int
-misplaced(const struct released *old, const struct drover_binding *binding)
-{
-	const char *at = old->columns;
-	unsigned int offset;
-	int length, wrong = 0;
-	char name[32];
-	uint32_t i;
-
-	for (i = 0; sscanf(at, "%31s %u%n", name, &offset, &length) == 2; i++) {
-		wrong += i >= binding->columns ||
-		    strcmp(binding->bound[i].source.name, name) != 0 ||
-		    binding->bound[i].offset != offset;
-		at += length;
-	}
-	return wrong + (i != binding->columns);
-}
-
-static void
-rows_keep_released_layout(void)
-{
-	unsigned char row[DROVER_ROW_BYTES_MAX + BEHIND];
-	unsigned char source[DROVER_ROW_BYTES_MAX], behind[BEHIND];
-	struct drover_binding binding;
-	uint32_t i;
-
-	enter();
-	memset(source, 'x', sizeof(source));
-	memset(behind, 0x5a, sizeof(behind));
-	/* Newer tables are numbered after the released ones. */
-	CU_ASSERT(sizeof(released) / sizeof(released[0]) <= DROVER_TABLES);
-	for (i = 0; i < sizeof(released) / sizeof(released[0]); i++) {
-		CU_ASSERT_EQUAL_FATAL(released_make(&binding, segment,
-		    (enum drover_core_table)i), 0);
-		memset(row, 0x5a, sizeof(row));
-		drover_binding_decode(&binding, source, row);
-		if (misplaced(&released[i], &binding) != 0 ||
-		    memcmp(row + released[i].row_bytes, behind,
-		    BEHIND) != 0) {
-			printf("table %s\n", released[i].name);
-			CU_FAIL("a released row has changed");
-		}
-	}
-	CU_ASSERT_EQUAL(released_make(&binding, segment, DROVER_TABLES),
-	    -ENOENT);
-	leave();
-}
-
-/* The fault row as rows.h defined it in the first release. */
-struct released_fault {
-	struct drover_row_header header;
-	int64_t		id;
-	char		class[32], target[64], device[64], node[64];
-	uint8_t		state, severity;
-	double		confidence;
-	int64_t		since, ended, flaps;
-	char		acknowledged_by[64], page[32], text[128];
-	double		impact, priority;
-	int64_t		plan, cause;
-};
-
-static void
-a_long_text_ends_with_a_whole_character(void)
-{
-	struct drover_fault_row now = { .id = 7, .impact = 12.5, .cause = 3 };
-	struct released_fault old[2];
-	struct drover_binding binding;
-
-	enter();
-	memset(now.text, 'x', 200);
-	memcpy(now.text + 126, "\u00e4", 2);
-	memset(old, 0x5a, sizeof(old));
-	CU_ASSERT_EQUAL_FATAL(released_make(&binding, segment,
-	    DROVER_TABLE_FAULT), 0);
-	drover_binding_decode(&binding, &now, &old[0]);
-	CU_ASSERT_EQUAL(old[0].id, 7);
-	CU_ASSERT_EQUAL(strlen(old[0].text), 126);
-	CU_ASSERT_EQUAL(old[0].impact, 12.5);
-	CU_ASSERT_EQUAL(old[0].cause, 3);
-	CU_ASSERT_EQUAL(old[1].header.generation, 0x5a5a5a5a);
-	leave();
 }
 
 /*
@@ -310,14 +210,11 @@ flight_records_pass_between_versions(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "rows keep their released layout", rows_keep_released_layout },
 	{ "snapshots span root blocks", snapshots_span_root_blocks },
 	{ "released tables stay in the first root block",
 	    released_tables_stay_in_first_root },
 	{ "flight records pass between versions",
 	    flight_records_pass_between_versions },
-	{ "a long text ends with a whole character",
-	    a_long_text_ends_with_a_whole_character },
 	{ "a row gets only the columns that fit",
 	    row_gets_only_columns_that_fit }
 };

@@ -674,7 +674,64 @@ wrong_clocks_of_other_nodes_lose_nothing(void)
 	finish();
 }
 
+static void
+unknown_tokens_leave_a_gap(void)
+{
+	struct history_curve curve;
+	int64_t start_s;
+
+	start(false);
+	advance(40);
+	start_s = now_s;
+	for (int second = 0; second < 900; second++) {
+		if (second == 30 || second == 150)
+			serve(0, 0, 100);
+		if (second == 30)
+			serve(0, 1, 100);
+		routers[0].counters[0].tokens = second < 30 ? 0 : 60;
+		routers[0].counters[1].tokens = NAN;
+		advance(1);
+	}
+	curve = read_curve(0, "tokens", start_s, 60, 5);
+	CU_ASSERT(curve.columns[0].mean == 1 && curve.columns[1].mean == 0);
+	CU_ASSERT(isnan(curve.columns[2].mean));
+	history_free(&curve);
+	curve = read_curve(1, "tokens", start_s, 60, 5);
+	CU_ASSERT(isnan(curve.whole) && isnan(curve.columns[1].mean));
+	history_free(&curve);
+	curve = read_curve(1, "requests", start_s, 60, 5);
+	CU_ASSERT_EQUAL(curve.whole, 1);
+	history_free(&curve);
+	finish();
+}
+
+static void
+long_unmetered_response_leaves_a_long_gap(void)
+{
+	struct history_curve curve;
+	int64_t start_s;
+
+	start(false);
+	advance(40);
+	start_s = now_s;
+	for (int second = 0; second < 1500; second++) {
+		if (second == 30 || second == 510)
+			serve(0, 0, second == 30 ? 100 : 150000);
+		strcpy(routers[0].ttft[0].measure, "direct_duration");
+		routers[0].counters[0].tokens = second < 30 ? 0 : 60;
+		advance(1);
+	}
+	curve = read_curve(0, "tokens", start_s, 60, 10);
+	CU_ASSERT(curve.columns[3].mean == 0 && curve.columns[9].mean == 0);
+	for (int i = 6; i <= 8; i++)
+		CU_ASSERT(isnan(curve.columns[i].mean));
+	history_free(&curve);
+	finish();
+}
+
 static const struct suite_test tests[] = {
+	{ "a long unmetered response leaves a long gap",
+	    long_unmetered_response_leaves_a_long_gap },
 	{ "wrong clocks of other nodes lose nothing",
 	    wrong_clocks_of_other_nodes_lose_nothing },
 	{ "every latency is within a tenth", every_latency_is_within_a_tenth },
@@ -695,6 +752,7 @@ static const struct suite_test tests[] = {
 	    failed_first_write_keeps_latencies },
 	{ "requests after a fast clock are counted",
 	    requests_after_a_fast_clock_are_counted },
+	{ "unknown tokens leave a gap", unknown_tokens_leave_a_gap },
 };
 
 SUITE_MAIN("counts", tests)

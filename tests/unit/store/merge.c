@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/history_merge.h"
+#include "core/api/history_merge.h"
 #include "lib/json_get.h"
 #include "tests/unit/suite.h"
 

@@ -14,7 +14,7 @@
 
 #include <drover/rows.h>
 
-#include "parent/program.h"
+#include "process/program.h"
 #include "recorder/rrd_process.h"
 #include "store/series.h"
 #include "store/series_file.h"

@@ -684,9 +684,6 @@ old_audit_records_expire(void)
 
 	begin(3);
 	steps(600);
-	/* The generated log has typed rows, whose version would hide ours. */
-	CU_ASSERT_EQUAL(sql_run(run.state->db, "PRAGMA user_version = 10"), 0);
-	run.state->known_version = 0;
 	all = count_rows("audit");
 	kept = count_rows(operators);
 	age_log(FEATURE_TEAMS, many, STATE_AUDIT_ALL_MS);
@@ -694,14 +691,10 @@ old_audit_records_expire(void)
 	age_log(FEATURE_MISHAPS, many,
 	    -state_meta(run.shared)->cluster_ms);
 	CU_ASSERT_EQUAL(count_rows("audit"), all);
-	CU_ASSERT_EQUAL(count_rows("pragma_user_version "
-	    "WHERE user_version <= 10"), 1);
 
 	age_log(FEATURE_MISHAPS, many, STATE_AUDIT_OWN_MS);
 	CU_ASSERT(count_rows("audit") < all);
 	CU_ASSERT(kept > 0 && count_rows(operators) == kept);
-	CU_ASSERT_EQUAL(count_rows("pragma_user_version "
-	    "WHERE user_version = 11"), 1);
 	CU_ASSERT_NOT_EQUAL(sql_run(run.state->db, "DELETE FROM audit"), 0);
 
 	age_log(FEATURE_MISHAPS, many, STATE_AUDIT_ALL_MS);

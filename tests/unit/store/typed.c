@@ -49,9 +49,9 @@ open_format_11(void)
 	open_dump(FORMAT_11);
 }
 
-/* Check that the file has this version and matches the model, and close it. */
+/* Check that the file is migrated and matches the model, and close it. */
 static void
-check_and_close(int64_t expected_version)
+check_and_close(void)
 {
 	struct cluster_state *before = rows;
 	int64_t version = 0;
@@ -60,7 +60,7 @@ check_and_close(int64_t expected_version)
 	open_state("state");
 	CU_ASSERT(state_equal(before, rows));
 	(void)sql_number(state->db, "PRAGMA user_version", &version);
-	CU_ASSERT_EQUAL(version, expected_version);
+	CU_ASSERT_EQUAL(version, STATE_VERSION);
 	state_close(state);
 	state_drop(before);
 	state_drop(rows);
@@ -70,8 +70,7 @@ check_and_close(int64_t expected_version)
 static int64_t
 propose(const struct entry *entry)
 {
-	struct downgraded_entry buffer;
-	struct entry logged = *downgrade_entry(rows, entry, &buffer);
+	struct entry logged = *entry;
 	int reply = old_texts_apply(state, rows, &logged);
 
 	CU_ASSERT_FATAL(reply == REPLY_OK || reply == REPLY_ACCEPTED);
@@ -128,7 +127,7 @@ format_11_opens_with_values(void)
 	    .value[MEASUREMENT_GENERATION], 41070);
 	CU_ASSERT_EQUAL(state_step(rows, OLD_PLAN, 1)->number, 7);
 	check_last_delivery(DELIVERY_OPEN, 9, 3);
-	check_and_close(STATE_VERSION_PRUNED);
+	check_and_close();
 }
 
 /* state_equal() also compares both hash chains and the checksum. */
@@ -136,10 +135,10 @@ static void
 replay_matches_the_release(void)
 {
 	open_format_11();
-	check_and_close(STATE_VERSION_PRUNED);
+	check_and_close();
 	open_state("replayed");
 	CU_ASSERT(old_texts_write(state, rows));
-	check_and_close(STATE_VERSION_PRUNED);
+	check_and_close();
 }
 
 static void
@@ -166,15 +165,12 @@ check_absences(void)
 }
 
 static void
-wording_is_free_at_both_levels(void)
+wording_is_free(void)
 {
 	open_format_11();
-	check_absences();
-	check_and_close(STATE_VERSION_PRUNED);
-	open_state("state");
 	raise_level();
 	check_absences();
-	check_and_close(STATE_VERSION_TYPED);
+	check_and_close();
 }
 
 static void
@@ -196,7 +192,7 @@ typed_rows_are_not_parsed(void)
 	typed_add_fault_text(&entry, "a check says; not mended: x", "");
 	propose(&entry);
 	CU_ASSERT_STRING_EQUAL(state_fault(rows, OLD_FAULT)->repair_note, "");
-	check_and_close(STATE_VERSION_TYPED);
+	check_and_close();
 }
 
 static void
@@ -220,7 +216,7 @@ operator_reason_is_not_a_withdrawal(void)
 	entry_add_text(&entry, ARGUMENT_REASON, "withdrawn: not today");
 	propose(&entry);
 	CU_ASSERT_FALSE(plan_is_withdrawn(state_plan(rows, id)));
-	check_and_close(STATE_VERSION_TYPED);
+	check_and_close();
 }
 
 static void
@@ -257,12 +253,11 @@ format_12_opens_with_values(void)
 		named |= strcmp(step->operand, LONGEST_MODEL) == 0;
 	CU_ASSERT_TRUE(named);
 	CU_ASSERT(state_count(rows, ROW_TABLE_FAULT) > 0);
-	check_and_close(STATE_VERSION_TYPED);
+	check_and_close();
 }
 
-/* Format 12 stays in use until a row has a text that it cannot hold. */
 static void
-long_list_raises_format_12(void)
+format_12_accepts_a_long_list(void)
 {
 	struct entry entry = { .kind = ENTRY_FEATURE_LEVEL };
 	char models[129] = "";
@@ -279,13 +274,12 @@ long_list_raises_format_12(void)
 		entry_add_number(&entry, ARGUMENT_SUBJECT, 1);
 		entry_add_text(&entry, ARGUMENT_MODELS, models);
 		propose(&entry);
-		check_and_close(length == 127 ? STATE_VERSION_TYPED :
-		    STATE_VERSION_LONG_NAMES);
+		check_and_close();
 		open_state("state");
 	}
 	CU_ASSERT_STRING_EQUAL(state_key(rows, "ann")->models, models);
 	CU_ASSERT_PTR_NOT_NULL(state_placement(rows, LONGEST_MODEL));
-	check_and_close(STATE_VERSION_LONG_NAMES);
+	check_and_close();
 }
 
 /* An entry without typed values may be applied after the level has risen. */
@@ -320,13 +314,13 @@ failed_migration_is_rolled_back(void)
 static const struct suite_test tests[] = {
 	{ "format 11 opens with its values", format_11_opens_with_values },
 	{ "a replay matches release 0.6.0", replay_matches_the_release },
-	{ "wording is free at both levels", wording_is_free_at_both_levels },
+	{ "wording is free", wording_is_free },
 	{ "typed rows are not parsed", typed_rows_are_not_parsed },
 	{ "an operator's reason is not a withdrawal",
 	    operator_reason_is_not_a_withdrawal },
 	{ "typed fields are checksummed", typed_fields_are_checksummed },
 	{ "format 12 opens with its values", format_12_opens_with_values },
-	{ "a long list raises format 12", long_list_raises_format_12 },
+	{ "format 12 accepts a long list", format_12_accepts_a_long_list },
 	{ "the leader's old entry is a withdrawal",
 	    old_entry_of_leader_is_a_withdrawal },
 	{ "a failed migration is rolled back",

@@ -574,6 +574,41 @@ graph_of_errors_can_omit_those_of_clients(void)
 	stop(&a);
 }
 
+static void
+graph_of_unknown_tokens_has_gaps(void)
+{
+	struct usage_graph graph = { "output_tokens", "key", "", MINUTE * 60,
+		60, (MINUTE + 10) * 60, 10 };
+	json_t *curves, *records = json_array();
+	struct node a;
+	char *text;
+
+	for (int i = 0; i < 3; i++)
+		json_array_append_new(records, json_pack("{s:i, s:I, s:s, s:s, "
+		    "s:i, s:i}", "day", DAY, "minute", (json_int_t)MINUTE + i,
+		    "key", i < 2 ? "a" : "b", "model", "m", "requests", 60,
+		    i == 0 ? "output_tokens" : "unmetered", 60));
+	start(&a, "a");
+	usage_db_add(&a.db, "file", records);
+	curves = usage_report_curves(&a.db, &graph);
+	CU_ASSERT_EQUAL(json_array_size(curves), 2);
+	CU_ASSERT(rate_at(curves, 0, 0) == 1 && rate_at(curves, 0, 2) == 0);
+	CU_ASSERT(rate_at(curves, 0, 1) == -1 && rate_at(curves, 1, 5) == -1);
+	CU_ASSERT(json_is_null(json_object_get(json_array_get(curves, 1),
+	    "total")));
+	text = usage_report_rows(&a.db, &(struct usage_range){ USAGE_DAY, DAY,
+	    DAY }, "key");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(text);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text,
+	    "\"prompt_tokens\":null,\"output_tokens\":60,"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text,
+	    "\"cached\":0,\"prompt_tokens\":null,\"output_tokens\":null,"));
+	free(text);
+	json_decref(curves);
+	json_decref(records);
+	stop(&a);
+}
+
 /* Return an open backup that has the node's counters. */
 static sqlite3 *
 export_counters(struct node *node)
@@ -721,6 +756,8 @@ failed_export_reports_error(void)
 
 static const struct suite_test tests[] = {
 	{ "setting the clock loses nothing", setting_the_clock_loses_nothing },
+	{ "a graph of unknown tokens has gaps",
+	    graph_of_unknown_tokens_has_gaps },
 	{ "a graph of errors can omit those of clients",
 	    graph_of_errors_can_omit_those_of_clients },
 	{ "hours and minutes add up to the day",

@@ -1,23 +1,15 @@
-/*
- * Check the migration of older state databases, and that the schema version is
- * raised only when a newer feature is used.
- */
+/* Check the migration of older state databases, and the order of releases. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "detect/fault.h"
 #include "lib/util.h"
 #include "rules/reply.h"
 #include "store/releases.h"
 #include "store/state_sql.h"
-#include "tests/unit/expect.h"
 #include "tests/unit/store/backup.h"
 #include "tests/unit/store/place.h"
 #include "tests/unit/suite.h"
-
-#define PIN	"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" \
-	"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 
 static struct run run;
 static struct state_report report;
@@ -163,117 +155,6 @@ raise_level(void)
 }
 
 static void
-pin(const char *node, const char *request)
-{
-	struct entry entry;
-
-	begin_entry(&entry, ENTRY_NODE_PIN, request);
-	as_system(&entry);
-	entry_add_target(&entry, node);
-	entry_add_number(&entry, ARGUMENT_ID, 0);
-	entry_add_text(&entry, ARGUMENT_HASH, PIN);
-	apply_entry(&entry);
-	CU_ASSERT_EQUAL(run.changes.result.reply, REPLY_OK);
-}
-
-/*
- * Storing a pin raises the version.  Otherwise an older droverd would treat
- * the database as damaged rather than as too new.
- */
-static void
-storing_pin_raises_schema_version(void)
-{
-	struct cluster_state *state = state_new();
-
-	begin(55);
-	register_node("n1");
-	CU_ASSERT_EQUAL(version_of_state(), 6);
-	raise_level();
-	CU_ASSERT_EQUAL(version_of_state(), 6);
-	pin("n1", "pin");
-	CU_ASSERT_EQUAL(version_of_state(), 7);
-	state_close(run.state);
-	CU_ASSERT_EQUAL_FATAL(state_open(&run.state, place_of("state"),
-	    &report), 0);
-	CU_ASSERT_EQUAL(state_load(run.state, state), 0);
-	CU_ASSERT_TRUE(state_equal(state, run.shared));
-	run_end(&run);
-	state_drop(state);
-}
-
-static void
-placement_upgrades_version_7_to_8(void)
-{
-	struct cluster_state *state = state_new();
-	struct entry entry;
-
-	begin(55);
-	register_node("n1");
-	register_node("n2");
-	raise_level();
-	pin("n1", "first");
-	CU_ASSERT_EQUAL(sql_run(run.state->db, "DROP TABLE placement"), 0);
-	state_close(run.state);
-	CU_ASSERT_EQUAL_FATAL(state_open(&run.state, place_of("state"),
-	    &report), 0);
-	CU_ASSERT_EQUAL(version_of_state(), 7);
-	begin_entry(&entry, ENTRY_PLACEMENT_PUT, "want");
-	entry_add_target(&entry, "llama3");
-	entry_add_number(&entry, ARGUMENT_LEAST, 1);
-	entry_add_number(&entry, ARGUMENT_MOST, 2);
-	apply_entry(&entry);
-	CU_ASSERT_EQUAL(version_of_state(), 8);
-	pin("n2", "second");
-	CU_ASSERT_EQUAL(version_of_state(), 8);
-	state_close(run.state);
-	CU_ASSERT_EQUAL_FATAL(state_open(&run.state, place_of("state"),
-	    &report), 0);
-	CU_ASSERT_EQUAL(state_load(run.state, state), 0);
-	CU_ASSERT_TRUE(state_equal(state, run.shared));
-	CU_ASSERT_PTR_NOT_NULL(state_placement(state, "llama3"));
-	run_end(&run);
-	state_drop(state);
-}
-
-static void
-fault_threshold_upgrades_version_6_to_9(void)
-{
-	struct cluster_state *state = state_new();
-	struct entry entry;
-
-	begin(55);
-	register_node("n1");
-	raise_level();
-	CU_ASSERT_EQUAL(sql_run(run.state->db, "DROP TABLE bar"), 0);
-	state_close(run.state);
-	CU_ASSERT_EQUAL_FATAL(state_open(&run.state, place_of("state"),
-	    &report), 0);
-	begin_entry(&entry, ENTRY_FAULT_SEEN, "seen");
-	as_system(&entry);
-	entry_add_target(&entry, "n1");
-	entry_add_number(&entry, ARGUMENT_CLASS, FAULT_NODE_MEM);
-	entry_add_text(&entry, ARGUMENT_NODE, "n1");
-	entry_add_number(&entry, ARGUMENT_SEVERITY, 3);
-	entry_add_number(&entry, ARGUMENT_CONFIDENCE_PPM, 900000);
-	apply_entry(&entry);
-	CU_ASSERT_EQUAL(version_of_state(), 6);
-	begin_entry(&entry, ENTRY_FAULT_WRONG, "wrong");
-	entry_add_number(&entry, ARGUMENT_ID,
-	    state_meta(run.shared)->applied_index);
-	entry_add_text(&entry, ARGUMENT_REASON, "a backup ran");
-	apply_entry(&entry);
-	CU_ASSERT_EQUAL(version_of_state(), 9);
-	state_close(run.state);
-	CU_ASSERT_EQUAL_FATAL(state_open(&run.state, place_of("state"),
-	    &report), 0);
-	CU_ASSERT_EQUAL(state_load(run.state, state), 0);
-	CU_ASSERT_TRUE(state_equal(state, run.shared));
-	CU_ASSERT_EQUAL(state_count(state, ROW_TABLE_BAR), 1);
-	run_end(&run);
-	state_drop(state);
-}
-
-static void
 reopen_and_compare(void)
 {
 	struct cluster_state *state = state_new();
@@ -286,9 +167,9 @@ reopen_and_compare(void)
 	state_drop(state);
 }
 
-/* Open a state of release 0.4.2 that has a key, and then store an entry. */
+/* Release 0.1.0 had none of these tables and columns. */
 static void
-upgrade_with(struct entry *entry)
+version_6_gains_the_later_tables(void)
 {
 	struct entry key;
 	char hash[65] = "";
@@ -300,43 +181,37 @@ upgrade_with(struct entry *entry)
 	entry_add_text(&key, ARGUMENT_HASH, memset(hash, 'a', 64));
 	apply_entry(&key);
 	CU_ASSERT_EQUAL(sql_run(run.state->db, "DROP TABLE alias;"
+	    "DROP TABLE pin; DROP TABLE placement; DROP TABLE bar;"
 	    "ALTER TABLE node DROP COLUMN agentless;"
 	    "ALTER TABLE node DROP COLUMN intermittent;"
 	    "ALTER TABLE key DROP COLUMN tokens_per_day;"
 	    "ALTER TABLE key DROP COLUMN tokens_per_month;"
 	    "ALTER TABLE key DROP COLUMN hosted;"
 	    "ALTER TABLE key DROP COLUMN old_hash;"
-	    "ALTER TABLE key DROP COLUMN old_expires_ms"), 0);
+	    "ALTER TABLE key DROP COLUMN old_expires_ms;"
+	    "PRAGMA user_version = 6"), 0);
 	reopen_and_compare();
 	CU_ASSERT_PTR_NOT_NULL(state_key(run.shared, "shop"));
-	CU_ASSERT_EQUAL(version_of_state(), 6);
-	entry_add_target(entry, "shop");
-	apply_entry(entry);
-	CU_ASSERT_EQUAL(run.changes.result.reply, REPLY_OK);
-	CU_ASSERT_EQUAL(version_of_state(), 10);
-	reopen_and_compare();
+	CU_ASSERT_EQUAL(version_of_state(), STATE_VERSION);
 	run_end(&run);
 }
 
+/* Until then, the previous release can open the file. */
 static void
-alias_budget_or_overlap_upgrades_to_version_10(void)
+embedding_raises_the_version(void)
 {
-	struct entry entry;
-	char hash[65] = "";
+	struct row_embedding row = { 0 };
+	struct row_change change = { .table = ROW_TABLE_EMBEDDING, .put = true,
+		.row = &row };
 
-	begin_entry(&entry, ENTRY_ALIAS_PUT, "new");
-	entry_add_text(&entry, ARGUMENT_TEXT, "a=b c");
-	upgrade_with(&entry);
-	begin_entry(&entry, ENTRY_HOST_ADD, "new");
-	entry_add_text(&entry, ARGUMENT_ADDRESS, "http://mac:11434");
-	upgrade_with(&entry);
-	begin_entry(&entry, ENTRY_KEY_PUT, "new");
-	entry_add_number(&entry, ARGUMENT_MONTH_TOKENS, 1000);
-	upgrade_with(&entry);
-	begin_entry(&entry, ENTRY_KEY_ROTATE, "new");
-	entry_add_text(&entry, ARGUMENT_HASH, memset(hash, 'b', 64));
-	entry_add_number(&entry, ARGUMENT_WAIT_MS, 1000);
-	upgrade_with(&entry);
+	begin(55);
+	register_node("n1");
+	CU_ASSERT_EQUAL(version_of_state(), STATE_VERSION);
+	CU_ASSERT_EQUAL(state_store(run.state, &(struct changes){
+	    .list = &change, .count = 1, .meta = *state_meta(run.shared) }), 0);
+	CU_ASSERT_EQUAL(state_migrate(run.state->db), 0);
+	CU_ASSERT_EQUAL(version_of_state(), STATE_VERSION_NEWEST);
+	run_end(&run);
 }
 
 /* Restore the earlier constraint, which allowed only seat values 0 and 1. */
@@ -374,8 +249,6 @@ migrated_node_can_be_designated_member(void)
 	entry_add_number(&entry, ARGUMENT_SEAT, SEAT_MEMBER);
 	apply_entry(&entry);
 	CU_ASSERT_EQUAL(run.changes.result.reply, REPLY_OK);
-	/* The version is unchanged, so an older droverd can still read it. */
-	CU_ASSERT_EQUAL(version_of_state(), 6);
 	CU_ASSERT_EQUAL(state_load(run.state, state), 0);
 	CU_ASSERT_EQUAL(state_node(state, "n1")->seat, SEAT_MEMBER);
 	run_end(&run);
@@ -391,6 +264,10 @@ releases_compare_by_number(void)
 	CU_ASSERT_TRUE(release_compare("1.0.0", "0.10.1") > 0);
 	CU_ASSERT_TRUE(release_is_valid("0.7.1"));
 	CU_ASSERT_FALSE(release_is_valid("0.7"));
+	CU_ASSERT_TRUE(release_is_too_old("0.9.0"));
+	CU_ASSERT_FALSE(release_is_too_old(RELEASE_PREVIOUS "-1"));
+	/* A host without droverd has no version. */
+	CU_ASSERT_FALSE(release_is_too_old(""));
 }
 
 static int
@@ -415,50 +292,6 @@ callback_can_cancel_restore(void)
 	CU_ASSERT_EQUAL(state_restore(place_of("state"), place_of("backup"),
 	    return_context, &result, &report), 0);
 	CU_ASSERT_EQUAL(check_file(place_of("state"), 55), 0);
-}
-
-static void
-format_stays_while_no_audit_record_expires(void)
-{
-	const struct state_meta meta = { .feature_level = FEATURE_NEWEST,
-		.applied_index = 64 * (int64_t)STATE_AUDIT_ENTRIES };
-	int64_t has_gaps = 1;
-	sqlite3 *db = NULL;
-	bool pruned = true;
-
-	begin(56);
-	CU_ASSERT_EQUAL(run_step(&run), 0);
-	run_end(&run);
-	CU_ASSERT_EQUAL_FATAL(sqlite3_open(place_of("state"), &db), SQLITE_OK);
-	CU_ASSERT_EQUAL(state_prune(db, &meta, &pruned), 0);
-	CU_ASSERT_FALSE(pruned);
-	CU_ASSERT_EQUAL(state_has_gaps(db, &has_gaps), 0);
-	CU_ASSERT_EQUAL(has_gaps, 0);
-	sqlite3_close(db);
-}
-
-/* The levels and formats are those that CHANGELOG.md gives. */
-static void
-needed_release_supports_level_and_format(void)
-{
-	static const struct {
-		int64_t		 level, format;
-		const char	*release;
-	} cases[] = {
-		{ 4, 6, "0.1.0" }, { 8, 7, "0.4.0" }, { 14, 9, "0.4.0" },
-		{ 15, 7, "0.4.1" }, { 16, 9, "0.4.2" }, { 17, 7, "0.5.0" },
-		{ 16, 10, "0.5.0" }, { 18, 10, "0.6.0" }, { 17, 11, "0.6.0" },
-		{ 19, 12, "0.7.0" }, { 20, 12, "0.9.0" }, { 21, 12, "0.10.0" },
-		{ 20, 13, "0.10.0" }, { FEATURE_NEWEST + 1, 6, "none" },
-		{ 4, STATE_VERSION_NEWEST + 1, "none" },
-	};
-	const char *release;
-
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		release = release_needed(cases[i].level, cases[i].format);
-		EXPECT_TEXT(i, release == NULL ? "none" : release,
-		    cases[i].release);
-	}
 }
 
 static void
@@ -532,22 +365,13 @@ static const struct suite_test tests[] = {
 	    older_state_migrated_from_any_source },
 	{ "migration preserves the checksum of nodes",
 	    migration_preserves_checksum_of_nodes },
-	{ "storing a pin raises the schema version",
-	    storing_pin_raises_schema_version },
-	{ "a placement upgrades version 7 to 8",
-	    placement_upgrades_version_7_to_8 },
-	{ "a fault threshold upgrades version 6 to 9",
-	    fault_threshold_upgrades_version_6_to_9 },
-	{ "an alias, a host, a budget or an overlap upgrades to version 10",
-	    alias_budget_or_overlap_upgrades_to_version_10 },
+	{ "version 6 gains the later tables",
+	    version_6_gains_the_later_tables },
+	{ "an embedding raises the version", embedding_raises_the_version },
 	{ "a migrated node can be designated a member",
 	    migrated_node_can_be_designated_member },
 	{ "releases compare by number", releases_compare_by_number },
 	{ "a callback can cancel a restore", callback_can_cancel_restore },
-	{ "the format stays while no audit record expires",
-	    format_stays_while_no_audit_record_expires },
-	{ "the needed release supports the level and the format",
-	    needed_release_supports_level_and_format },
 	{ "a peek reads a file without changing it",
 	    peek_reads_a_file_without_changing_it },
 	{ "the log base is known after the first entry",

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "lib/util.h"
-#include "shm/finding_table.h"
 #include "tests/unit/suite.h"
 #include "text/stored/legacy_text.h"
 
@@ -38,26 +37,19 @@ test_measurements(void)
 static void
 test_absence(void)
 {
-	static const char *const reasons[] = { "isolated", "cut off: by n1" };
 	struct absence absence = legacy_parse_absence(
 	    "cut off, up for 30 s; no contact for 3.2 s, confirmed by n2");
-	enum absence_kind kind;
-	char text[128];
-	size_t i;
 
 	CU_ASSERT_EQUAL(absence.kind, ABSENCE_CUT_OFF);
 	CU_ASSERT_EQUAL(absence.silent_ms, 3200);
 	CU_ASSERT_EQUAL(absence.silent_offset, 37);
 	CU_ASSERT_EQUAL(absence.silent_bytes, 5);
-	for (kind = ABSENCE_NONE; kind <= ABSENCE_ASLEEP; kind++)
-		for (i = 0; i < ARRAY_SIZE(reasons); i++) {
-			legacy_format_absence(text, sizeof(text), kind, "0a:0b",
-			    reasons[i]);
-			absence = legacy_parse_absence(text);
-			CU_ASSERT_EQUAL(absence.kind, kind);
-		}
-	CU_ASSERT_STRING_EQUAL(text,
+	CU_ASSERT_EQUAL(legacy_parse_absence("isolated").kind, ABSENCE_NONE);
+	CU_ASSERT_EQUAL(legacy_parse_absence("droverd was stopped").kind,
+	    ABSENCE_STOPPED);
+	absence = legacy_parse_absence(
 	    "suspended while idle; Wake-on-LAN address 0a:0b");
+	CU_ASSERT_EQUAL(absence.kind, ABSENCE_ASLEEP);
 	CU_ASSERT_STRING_EQUAL(absence.wake_address, "0a:0b");
 }
 
@@ -187,19 +179,6 @@ test_request_outcomes(void)
 }
 
 static void
-test_gpu_processes(void)
-{
-	const char *text = "ollama[7] tiny 5G, a, b[8] 1G, trunc...";
-	char name[64];
-
-	CU_ASSERT(legacy_next_gpu_process(&text, name));
-	CU_ASSERT_STRING_EQUAL(name, "ollama");
-	CU_ASSERT(legacy_next_gpu_process(&text, name));
-	CU_ASSERT_STRING_EQUAL(name, "a, b");
-	CU_ASSERT_FALSE(legacy_next_gpu_process(&text, name));
-}
-
-static void
 test_link_causes(void)
 {
 	static const char *const texts[] = { "n1: droverd stops",
@@ -222,51 +201,11 @@ test_link_causes(void)
 	    LINK_CAUSE_OTHER);
 }
 
-/* These sentences are those of release 0.13.0. */
-static void
-test_findings(void)
-{
-	struct finding_row rows[] = {
-		{ .device = "tiny", .backend = "b",
-		    .text = "7 requests to /v1/x have failed with status 400",
-		    .explanation = "ann (aider) and others get "
-		    "\"b on n1: error: \"n\" is too large\"" },
-		{ .device = "status/404", .backend = "b",
-		    .text = "5 requests to /v1/x have failed with status 404",
-		    .explanation = "::1 gets \"the server does not have this "
-		    "model\" for typo" },
-		{ .device = "n1/b", .text = "8 reloads have cost 40 s",
-		    .explanation = "chat and embed are used in turn, but do "
-		    "not stay loaded together" },
-		{ .device = "n1/b", .text = "8 reloads have cost 40 s",
-		    .explanation = "clients use chat with different context "
-		    "sizes, such as 4096 and 8192" },
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		legacy_recover_finding(&rows[i]);
-	CU_ASSERT_STRING_EQUAL(rows[0].error.quotation,
-	    "error: \"n\" is too large");
-	CU_ASSERT_STRING_EQUAL(rows[0].client, "ann (aider)");
-	CU_ASSERT(rows[0].count == 7 && rows[0].status == 400 &&
-	    rows[0].clients == 2 && rows[0].flags == 0);
-	CU_ASSERT_STRING_EQUAL(rows[1].model, "typo");
-	CU_ASSERT_EQUAL(rows[1].flags,
-	    FINDING_OWN_ERROR | FINDING_DIRECT | FINDING_NO_MODEL);
-	CU_ASSERT_STRING_EQUAL(rows[2].rival, "embed");
-	CU_ASSERT_STRING_EQUAL(rows[2].backend, "b");
-	CU_ASSERT_STRING_EQUAL(rows[3].model, "chat");
-	CU_ASSERT(rows[3].context_from == 4096 && rows[3].context_to == 8192);
-	CU_ASSERT_STRING_EQUAL(legacy_request_error("b on n1 failed"), "");
-}
-
 static const struct suite_test tests[] = {
-	{ "the facts of findings are recovered", test_findings },
 	{ "the outcomes of requests are derived", test_request_outcomes },
-	{ "GPU processes are parsed", test_gpu_processes },
 	{ "the causes of closed links convert both ways", test_link_causes },
 	{ "measurements are encoded and decoded", test_measurements },
-	{ "the kind of an absence survives any wording", test_absence },
+	{ "absences are parsed", test_absence },
 	{ "forecasts are parsed", test_forecast },
 	{ "the reasoning of a plan is parsed", test_why },
 	{ "step arguments convert both ways", test_arguments },

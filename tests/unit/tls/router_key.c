@@ -196,48 +196,6 @@ certificates_are_not_interchangeable(void)
 	scratch_remove(root);
 }
 
-static void
-install_router(const struct identity *identity)
-{
-	char request[PEM_BYTES], certificate[PEM_BYTES], authority[PEM_BYTES];
-
-	CU_ASSERT_EQUAL(authority_request_router(guest, request, detail), 0);
-	CU_ASSERT_EQUAL(authority_sign(member, request, identity, NODES_LIFE_S,
-	    certificate, detail), 0);
-	CU_ASSERT_EQUAL(authority_certificate(member, authority, detail), 0);
-	CU_ASSERT_EQUAL(authority_install_router(guest, certificate, authority,
-	    detail), 0);
-}
-
-static void
-stale_key_is_recognized(void)
-{
-	char request[PEM_BYTES], path[sizeof(guest) + sizeof(NODE_KEY_NEW)];
-	struct identity former = n2_router;
-
-	begin();
-	CU_ASSERT_FALSE(pairing_key_is_stale(member, ""));
-	CU_ASSERT_FALSE(pairing_key_is_stale(guest, ""));
-	/* A renewal under a new CA has stopped after its first file. */
-	CU_ASSERT_EQUAL(authority_renew(member, "prod", 0, detail), 0);
-	CU_ASSERT_EQUAL(authority_request(guest, request, detail), 0);
-	install_router(&n2_router);
-	CU_ASSERT_FALSE(pairing_key_is_stale(guest, ""));
-	/* Without a renewal, only a pin justifies another issuer. */
-	snprintf(path, sizeof(path), "%s/" NODE_KEY_NEW, guest);
-	CU_ASSERT_EQUAL(remove(path), 0);
-	CU_ASSERT_TRUE(pairing_key_is_stale(guest, ""));
-	CU_ASSERT_FALSE(pairing_key_is_stale(guest, held));
-	former.number--;
-	install_router(&former);
-	CU_ASSERT_TRUE(pairing_key_is_stale(guest, held));
-	/* The node has left its cluster. */
-	snprintf(path, sizeof(path), "%s/" NODE_PEM, guest);
-	CU_ASSERT_EQUAL(remove(path), 0);
-	CU_ASSERT_TRUE(pairing_key_is_stale(guest, held));
-	scratch_remove(root);
-}
-
 static const struct suite_test tests[] = {
 	{ "only routers accept a router", only_routers_accept_a_router },
 	{ "a joining node refuses a router", joining_node_refuses_a_router },
@@ -247,8 +205,6 @@ static const struct suite_test tests[] = {
 	    pairing_needs_the_routers_signature },
 	{ "the certificates are not interchangeable",
 	    certificates_are_not_interchangeable },
-	{ "a key from an earlier membership is recognized",
-	    stale_key_is_recognized },
 };
 
 SUITE_MAIN("tls-router-key", tests)

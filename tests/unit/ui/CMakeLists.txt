@@ -54,6 +54,8 @@ drover_unit_test(ui-overview SOURCES overview.c asked.c stage.c fixture.c
 	fixture_replicas.c fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-now SOURCES now.c fixture_machine.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
+drover_unit_test(ui-minimums SOURCES minimums.c fixture_machine.c stage.c
+	fixture.c fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-agreement SOURCES agreement.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-moved SOURCES moved.c stage.c fixture.c
@@ -72,7 +74,7 @@ drover_unit_test(ui-picture SOURCES picture.c stage.c fixture.c
 	${CMAKE_SOURCE_DIR}/console/graph/picture_stack.c
 	${CMAKE_SOURCE_DIR}/console/graph/picture_text.c
 	${CMAKE_SOURCE_DIR}/console/graph/rrd_arguments.c
-	LIBS drover-ui PkgConfig::RRD PkgConfig::ZLIB)
+	LIBS drover-ui PkgConfig::RRD PkgConfig::PNG)
 target_link_options(test-ui-picture PRIVATE -Wl,--wrap=rrd_graph_v)
 drover_unit_test(ui-groups SOURCES groups.c asked.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)

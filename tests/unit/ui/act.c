@@ -108,7 +108,6 @@ released_keys_and_names_lead_to_screens(void)
 		{'8', "consensus", SCREEN_NODES},
 		{'M', "manual", SCREEN_MANUAL},
 		{'?', "help", SCREEN_MANUAL},
-		{'S', "more", SCREEN_MANUAL},
 	};
 
 	open_stage();

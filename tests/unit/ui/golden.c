@@ -60,6 +60,7 @@ compare(const struct grid *grid, const char *name, int width, int height,
 	snprintf(path, sizeof(path), "%s/%s-%dx%d-%s.txt", GOLDEN_DIRECTORY,
 	    name, width, height, mode);
 	if (update) {
+		(void)remove(path);
 		CU_ASSERT(plain_dump(grid, path) == 0);
 	} else {
 		wanted = contents(path);

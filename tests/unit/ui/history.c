@@ -449,7 +449,7 @@ report_uses_local_time(void)
 	outlook_answered(&stage.ui.reports.cluster, NULL, report,
 	    strlen(report));
 	stage_draw(&stage);
-	SHOWS("from 2027-01-15 22:00 to 2027-01-15 23:00 local time");
+	SHOWS("from 2027-01-15 22:00 to 2027-01-15 23:00 +14:00");
 	stage_close(&stage);
 }
 

@@ -54,6 +54,50 @@ idle_model_needs_one_confirmation(void)
 	close_stage();
 }
 
+/* Send an action, close its dialog, and return the request's number. */
+static uint32_t
+send_and_close(const char *command)
+{
+	uint32_t number;
+
+	stage_type(&stage, command);
+	CU_ASSERT_FATAL(take());
+	answer(WOULD(1000));
+	stage_type(&stage, "\r");
+	CU_ASSERT_FATAL(take());
+	number = request.number;
+	stage_key(&stage, 27);
+	return number;
+}
+
+static void
+expect_next_result(const char *text)
+{
+	stage_type(&stage, "9");
+	begun_poll(&stage.ui, &stage.data);
+	CU_ASSERT_PTR_NOT_NULL(strstr(stage.ui.message.text, text));
+}
+
+static void
+every_failure_of_closed_dialogs_is_reported(void)
+{
+	uint32_t sent[4];
+
+	open_preview("9o", WOULD(3001));
+	stage_key(&stage, 27);
+	for (int i = 0; i < 4; i++)
+		sent[i] = send_and_close(":drain n1 -r kernel\r");
+	answer_to(sent[0], "{\"reply\":{\"number\":3001,\"text\":\"first\"}}");
+	answer_to(sent[1], "{\"reply\":{\"number\":3001,\"text\":\"other\"}}");
+	answer_to(sent[2], "{\"reply\":{\"number\":1002},\"index\":8}");
+	answer_to(sent[3], "{\"reply\":{\"number\":1002},\"index\":9}");
+	ADD(PLAN, plan, .id = 8, .state = DROVER_PLAN_STATE_FAILED);
+	expect_next_result("first");
+	expect_next_result("P8 ");
+	expect_next_result("other");
+	close_stage();
+}
+
 static void
 expect_typing(const char *why)
 {
@@ -120,6 +164,8 @@ deletion_needs_reason_and_name(void)
 static const struct suite_test tests[] = {
 	{"an idle model needs one confirmation",
 	    idle_model_needs_one_confirmation},
+	{"every failure of closed dialogs is reported",
+	    every_failure_of_closed_dialogs_is_reported},
 	{"other unloads need the name", other_unloads_need_the_name},
 	{"a load and a pull need no reason", load_and_pull_need_no_reason},
 	{"a deletion needs a reason and the name",

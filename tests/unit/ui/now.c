@@ -347,6 +347,9 @@ speed_agrees_with_ollama(void)
 	CU_ASSERT(request_was_buffered(&row));
 	row.early = true;
 	CU_ASSERT(!request_was_buffered(&row));
+	row.duration = 1483;
+	row.tokens = 3;
+	CU_ASSERT(isnan(request_speed(&row)));
 }
 
 /* The selected row must be visible, and nothing may be drawn out of bounds. */

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 
 #include "data/foreseen.h"
+#include "draw/format.h"
 #include "fixture.h"
+#include "lib/util.h"
 #include "outlook_answer.h"
 #include "stage.h"
 #include "tests/unit/suite.h"
@@ -465,7 +467,25 @@ prediction_has_the_time_and_limit_of_its_graph(void)
 	stage_close(&stage);
 }
 
+static void
+distant_time_has_its_year(void)
+{
+	/* 2026-11-21 00:12:07 UTC */
+	const int64_t now_ns = INT64_C(1795219927) * NS_PER_S;
+	const int64_t day_ns = DAY_S * NS_PER_S;
+
+	format_set_local(false);
+	CU_ASSERT_STRING_EQUAL(FORMAT_MOMENT(now_ns + day_ns, now_ns),
+	    "11-22 00:12");
+	CU_ASSERT_STRING_EQUAL(FORMAT_MOMENT(now_ns + 364 * day_ns, now_ns),
+	    "2027-11-20");
+	CU_ASSERT_STRING_EQUAL(FORMAT_MOMENT(now_ns - 366 * day_ns, now_ns),
+	    "2025-11-20");
+}
+
 static const struct suite_test tests[] = {
+	{ "a distant time has its year",
+	    distant_time_has_its_year },
 	{ "addresses are explained", addresses_are_explained },
 	{"prediction has the time and limit of its graph",
 	    prediction_has_the_time_and_limit_of_its_graph},

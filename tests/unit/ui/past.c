@@ -315,13 +315,9 @@ periods_entered_in_displayed_zone(void)
 		{ "00:30 00:00Z", "@1795217400 @1795219200" },
 		{ "2026-03-28 12:00 12:30", "@1774695600 @1774697400" },
 		{ "2026-03-28 12:00 11:30", "@1774695600 @1774776600" },
-		{ "00:00Z", "00:00Z" },
-		{ "2026-11-20 19:00-0500", "2026-11-20 19:00-0500" },
-		{ "1795219200", "1795219200" },
-		{ "10m", "10m" },
-		{ "F8", "F8" },
-		{ "8", "8" },
+		{ "2026-11-20 19:00-0500", "@1795219200 @1795219927" },
 	};
+	int64_t start_ns = 0, end_ns = 0;
 	char text[UI_LINE_BYTES];
 
 	setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
@@ -329,12 +325,21 @@ periods_entered_in_displayed_zone(void)
 	for (size_t i = 0; i < sizeof(periods) / sizeof(periods[0]); i++) {
 		snprintf(text, sizeof(text), "%s", periods[i][0]);
 		past_convert_period(text, sizeof(text), FIXTURE_NOW_NS);
+		/* This is how droverctl reads the period. */
+		CU_ASSERT_EQUAL(when_parse_period(when_local, text,
+		    FIXTURE_NOW_NS, &start_ns, &end_ns), 0);
+		snprintf(text, sizeof(text), "@%lld @%lld",
+		    (long long)(start_ns / NS_PER_S),
+		    (long long)(end_ns / NS_PER_S));
 		CU_ASSERT_STRING_EQUAL(text, periods[i][1]);
 	}
 	format_set_local(false);
 	snprintf(text, sizeof(text), "00:00 00:10");
 	past_convert_period(text, sizeof(text), FIXTURE_NOW_NS);
-	CU_ASSERT_STRING_EQUAL(text, "00:00 00:10");
+	CU_ASSERT_STRING_EQUAL(text, "@1795219200 @1795219800");
+	snprintf(text, sizeof(text), "F8");
+	past_convert_period(text, sizeof(text), FIXTURE_NOW_NS);
+	CU_ASSERT_STRING_EQUAL(text, "F8");
 }
 
 static const struct suite_test tests[] = {

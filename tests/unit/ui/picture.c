@@ -1,11 +1,14 @@
-/* Check what drovergraph asks librrd to draw. */
+/* Check what drovergraph asks librrd to draw, and how it joins panels. */
+#include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include <png.h>
 #include <rrd.h>
 
 #include "console/graph/drovergraph.h"
+#include "console/graph/picture_parts.h"
 #include "lib/util.h"
 #include "stage.h"
 #include "tests/unit/suite.h"
@@ -117,11 +120,51 @@ right_axis_ends_at_100_percent(void)
 	data_release(&place.data);
 }
 
+static struct picture_image
+encode_png(unsigned char bytes[512], const char *rgb, uint32_t width,
+    uint32_t height)
+{
+	png_image png = { .version = PNG_IMAGE_VERSION, .width = width,
+		.height = height, .format = PNG_FORMAT_RGB };
+	png_alloc_size_t length = 512;
+
+	CU_ASSERT_FATAL(png_image_write_to_memory(&png, bytes, &length, 0, rgb,
+	    0, NULL));
+	return (struct picture_image){ bytes, length, width, height };
+}
+
+static void
+stacked_panels_keep_their_pixels(void)
+{
+	static const char rgb[] = "abcdefghijklmnopqr";
+	unsigned char bytes[2][512];
+	struct picture_image images[] = { encode_png(bytes[0], rgb, 2, 1),
+		encode_png(bytes[1], rgb + 6, 2, 2) };
+	png_image png = { .version = PNG_IMAGE_VERSION };
+	char pixels[sizeof(rgb)] = "";
+	FILE *stream = tmpfile();
+
+	CU_ASSERT_EQUAL_FATAL(picture_stack_png(stream, images, 2), 0);
+	rewind(stream);
+	CU_ASSERT_FATAL(png_image_begin_read_from_stdio(&png, stream) &&
+	    png.width == 2 && png.height == 3);
+	png.format = PNG_FORMAT_RGB;
+	CU_ASSERT(png_image_finish_read(&png, NULL, pixels, 0, NULL));
+	CU_ASSERT_STRING_EQUAL(pixels, rgb);
+
+	images[1].length /= 2;
+	CU_ASSERT_EQUAL(picture_stack_png(stream, images, 2), -EBADMSG);
+	images[1] = encode_png(bytes[1], rgb, 3, 2);
+	CU_ASSERT_EQUAL(picture_stack_png(stream, images, 2), -EBADMSG);
+	fclose(stream);
+}
+
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(legend_has_the_peak_and_the_period),
 	TEST(right_axis_ends_at_100_percent),
 	TEST(hundreds_of_faults_are_only_ticks),
+	TEST(stacked_panels_keep_their_pixels),
 };
 
 SUITE_MAIN("ui-picture", tests)

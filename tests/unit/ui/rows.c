@@ -566,6 +566,23 @@ all_omits_agentless_backends(void)
 }
 
 static void
+removal_from_all_needs_equal_replicas(void)
+{
+	struct drover_model_row row = { .node = "n1", .backend = "ollama",
+		.name = "mine:latest", .digest = "1", .weights = "aaaaaaa",
+		.definition = "bbbbbb" };
+
+	open_stage(120, 24);
+	model_add(&stage.data, DROVER_TABLE_MODEL, &row);
+	row.node[1] = row.digest[0] = row.definition[0] = '2';
+	model_add(&stage.data, DROVER_TABLE_MODEL, &row);
+	stage_type(&stage, ":model remove mine all\r");
+	CU_ASSERT_FALSE(take());
+	CU_ASSERT_TRUE(stage_shows(&stage, "different weights or settings"));
+	close_stage();
+}
+
+static void
 set_drain(const char *name, uint8_t drain)
 {
 	struct drover_node_row *node = (struct drover_node_row *)
@@ -634,6 +651,8 @@ older_audit_records_keep_filter(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a removal from all needs equal replicas",
+	    removal_from_all_needs_equal_replicas },
 	{ "the hint for older audit records keeps the filter",
 	    older_audit_records_keep_filter },
 	{ "a refused retry leaves the outcome unknown",

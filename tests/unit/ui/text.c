@@ -236,7 +236,7 @@ a_clock_that_jumps_does_no_harm(void)
 		draw_curve(&trends, line, sizeof(line), GLYPH_MODE_BLOCK,
 		    NODE_METRIC_cpu_busy);
 	}
-	CU_ASSERT_EQUAL(trends.count, 1);
+	CU_ASSERT_EQUAL(trends.by_node.used, 1);
 	trends_release(&trends);
 }
 

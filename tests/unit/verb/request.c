@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "lib/util.h"
+#include "query_period.h"
 #include "tests/unit/suite.h"
 #include "when.h"
 
@@ -154,7 +156,7 @@ static const struct { const char *line, *method, *target, *body; }
 	    "" },
 	{ "cluster remove n1 n2", "DELETE", "/api/v1/nodes/n1",
 	    "{\"also\":[\"n2\"]}" },
-	{ "cluster seat n1 plain", "PUT", "/api/v1/nodes/n1/seat",
+	{ "cluster role n1 plain", "PUT", "/api/v1/nodes/n1/seat",
 	    "{\"seat\":\"plain\"}" },
 	{ "cluster transfer", "POST", "/api/v1/cluster/transfer",
 	    "{}" },
@@ -459,7 +461,46 @@ request_ids_unique(void)
 	CU_ASSERT_STRING_NOT_EQUAL(one, other);
 }
 
+static void
+periods_are_resolved_in_the_local_zone(void)
+{
+	/* 2026-11-20T23:30:00Z */
+	const int64_t now_ns = INT64_C(1795217400) * NS_PER_S;
+	static const char *const cases[][3] = {
+		{ "CET-1", "requests --since 00:20 --until 00:40",
+		    "?since=%401795216800&until=%401795218000" },
+		{ "CET-1", "requests --since 2h --until 2026-11-20",
+		    "?since=2h&until=%401795215599" },
+		{ "CET-1", "usage --since today",
+		    "?since=%401795215600&period=hour" },
+		{ "IST-5:30", "usage --since yesterday --until yesterday",
+		    "?since=%401795113000&until=%401795199399&period=minute" },
+		{ "CET-1", "usage --since 2026-10 --until yesterday",
+		    "?since=2026-10&until=2026-11-20" },
+		{ "CET-1", "usage --since today --by day",
+		    "?since=2026-11-20" },
+		{ "CET-1", "usage --since 2026-11-21 --by hour",
+		    "?since=%401795215600" },
+	};
+	char target[VERB_TARGET_BYTES];
+	struct line line;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		setenv("TZ", cases[i][0], 1);
+		tzset();
+		target[0] = '\0';
+		CU_ASSERT_EQUAL_FATAL(read_line(&line, cases[i][1], NULL), 0);
+		CU_ASSERT_EQUAL(query_period_add(target, &line.call, now_ns),
+		    0);
+		CU_ASSERT_STRING_EQUAL(target, cases[i][2]);
+	}
+	setenv("TZ", "UTC0", 1);
+	tzset();
+}
+
 static const struct suite_test tests[] = {
+	{ "periods are resolved in the local zone",
+	    periods_are_resolved_in_the_local_zone },
 	{ "command lines become requests", command_lines_become_requests },
 	{ "no option swallows a preview", no_option_swallows_a_preview },
 	{ "errors are reported in one line", errors_reported_in_one_line },

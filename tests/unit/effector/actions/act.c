@@ -549,9 +549,9 @@ router_is_reached_at_its_address(void)
 {
 	reset("");
 	CHECK_TEXT(POSTS("http://host:1"), post_to_router("host:1", ""));
-	CHECK_TEXT(POSTS("http://localhost:1"),
+	CHECK_TEXT(POSTS("http://127.0.0.1:1"),
 	    post_to_router("0.0.0.0:1", ""));
-	CHECK_TEXT(POSTS("https://localhost:1"), post_to_router("[::]:1", "c"));
+	CHECK_TEXT(POSTS("https://127.0.0.1:1"), post_to_router("[::]:1", "c"));
 	CHECK_TEXT("<0 >", post_to_router("", ""));
 }
 

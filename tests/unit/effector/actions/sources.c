@@ -13,7 +13,7 @@
 #include "effector/logs/log_tail.h"
 #include "effector/rights/path_walk.h"
 #include "effector/rights/server_user.h"
-#include "effector/spread/spread_status.h"
+#include "effector/spread_status.h"
 #include "tests/unit/descriptors.h"
 #include "tests/unit/effector/actions/trace.h"
 #include "tests/unit/scratch.h"

@@ -71,16 +71,21 @@ controls(const char *properties, const char *variable)
 static void
 a_unit_controls_only_its_own_variables(void)
 {
+	bool errors;
+
 	CHECK(true, controls("", "A"));
 	CHECK(true, controls("", "D"));
 	CHECK(false, controls("", "C"));
 	CHECK(false, controls("RefuseManualStart=yes", "A"));
 	CHECK(false, controls("RefuseManualStop=yes", "A"));
 	CHECK(false, controls("InvocationID=y", "A"));
-	CHECK(21, unit_parse_output("\nStandardOutput=file:/a\n") + 1);
+	CHECK(21, unit_parse_output("\nStandardOutput=file:/a\n", &errors) + 1);
+	CHECK(23, unit_parse_output("#\\\n StandardError =file:/a", &errors));
 	CHECK(18, unit_parse_output("StandardError=file:/a\n"
-	    "StandardOutput=file:/b"));
-	CHECK(true, unit_parse_output("StandardOutput=null\nA=:/") == SIZE_MAX);
+	    "StandardOutput=file:/b", &errors));
+	CHECK(true, errors);
+	CHECK(true, unit_parse_output("StandardOutput=null\nA=:/", &errors) ==
+	    SIZE_MAX);
 }
 
 static struct container container;

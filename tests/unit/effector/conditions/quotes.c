@@ -1,7 +1,7 @@
 /* What remains of a message when it is quoted. */
 #include "tests/unit/effector/conditions/scene.h"
 
-#include "effector/logs/log_request.h"
+#include "effector/log_request.h"
 
 #define UNKNOWN(expected, text)	CHECK_TEXT(expected, quote(text, QUOTE_UNKNOWN))
 #define MESSAGE(expected, text)	CHECK_TEXT(expected, quote(text, QUOTE_MESSAGE))

@@ -9,7 +9,7 @@
 #include "effector/settings/working_state.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
-#include "plan/terms.h"
+#include "plan/offer.h"
 #include "tests/unit/effector/host/host.h"
 
 #define DROP_IN	".config/systemd/user/s.service.d/zz-drover-restore.conf"
@@ -477,7 +477,7 @@ outdated_offer_is_refused(void)
 	break_unit();
 	expect_refusal("no setting that drover can restore has changed since "
 	    "one last served");
-	CU_ASSERT_EQUAL(compare(), 3);
+	CU_ASSERT_EQUAL(approve_offer(), 3);
 	define_unit(FAILED, BROKEN, "6");
 	expect_refusal("TasksMax has been edited again; restart s.service to "
 	    "apply the edit");
@@ -529,57 +529,17 @@ only_the_approved_offer_is_restored(void)
 	host_remove("owners/one.json");
 }
 
+/* A release before 0.11.0 may have stored such a step. */
 static void
-a_step_without_a_digest_needs_a_stable_offer(void)
+a_step_without_a_digest_is_refused(void)
 {
-	struct working_record record;
-
 	break_unit();
 	define_unit(FAILED, BROKEN, "100");
 	CU_ASSERT_EQUAL(compare(), 2);
-	define_unit(FAILED, BROKEN, "5");
-	for (int i = 0; i < 2; i++) {
-		CU_ASSERT_EQUAL(compare(), 3);
-		expect_refusal("the settings to restore may have changed since "
-		    "the plan was proposed");
-	}
-	CU_ASSERT_EQUAL_FATAL(working_record_open(&record, host_scratch, "one"),
-	    0);
-	json_object_set_new(json_object_get(record.object, "offer"), "other_ms",
-	    json_integer(clock_ms(CLOCK_REALTIME) - 3600000));
-	working_record_close(&record);
-	CU_ASSERT_EQUAL(run_step(settings_restore, 7), STEP_CODE_DONE);
+	operand[0] = '\0';
+	expect_refusal("the settings to restore may have changed since the "
+	    "plan was proposed");
 	host_remove("owners/one.json");
-}
-
-/* Before version 0.11.0, an offer had only its owner and its settings. */
-static void
-an_older_effectors_offer_is_compared(void)
-{
-	struct working_record record;
-	json_t *offer;
-
-	for (size_t edits = 0; edits <= 1; edits++) {
-		break_unit();
-		define_unit(FAILED, BROKEN, "100");
-		CU_ASSERT_EQUAL(compare(), 2);
-		CU_ASSERT_EQUAL_FATAL(working_record_open(&record, host_scratch,
-		    "one"), 0);
-		offer = json_object_get(record.object, "offer");
-		json_object_del(offer, "digest");
-		json_object_del(offer, "made_ms");
-		json_object_del(offer, "other_ms");
-		working_record_close(&record);
-		define_unit(FAILED, BROKEN, edits ? "5" : "100");
-		CU_ASSERT_EQUAL(compare(), 2 + edits);
-		if (edits)
-			expect_refusal("the settings to restore may have "
-			    "changed since the plan was proposed");
-		else
-			CU_ASSERT_EQUAL(run_step(settings_restore, 7),
-			    STEP_CODE_DONE);
-		host_remove("owners/one.json");
-	}
 }
 
 static int
@@ -684,10 +644,8 @@ const struct suite_test records_tests[] = {
 	{ "an outdated offer is refused", outdated_offer_is_refused },
 	{ "only the approved offer is restored",
 	    only_the_approved_offer_is_restored },
-	{ "a step without a digest needs a stable offer",
-	    a_step_without_a_digest_needs_a_stable_offer },
-	{ "an older effector's offer is compared",
-	    an_older_effectors_offer_is_compared },
+	{ "a step without a digest is refused",
+	    a_step_without_a_digest_is_refused },
 	{ "a long offer names every setting",
 	    a_long_offer_names_every_setting },
 	{ "each edit is checked once", each_edit_is_checked_once },

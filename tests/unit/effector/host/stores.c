@@ -323,7 +323,7 @@ journal_keeps_start_time_until_next_boot(void)
 	"\"argument\":\"\",\"text\":\"\""
 
 static void
-journal_is_compatible_with_older_versions(void)
+journal_of_an_older_version_is_read(void)
 {
 	static struct journal journal;
 
@@ -336,17 +336,13 @@ journal_is_compatible_with_older_versions(void)
 	CU_ASSERT_EQUAL(journal.jobs[0].state, JOB_STARTED);
 	CU_ASSERT_EQUAL(journal.jobs[0].started_ms, 0);
 	CU_ASSERT_EQUAL(journal_fence(&journal, "n1/a"), 12);
-	/* An older version accepts further members, but no other change. */
-	CU_ASSERT_EQUAL(journal_start(&journal, journal.jobs, 4321), 0);
-	CU_ASSERT(str_has_suffix(host_read("journal"), "\nstarted "
-	    RELEASED_MESSAGE ",\"started_ms\":4321,\"boot\":\"b\"}\n"));
 	journal_close(&journal);
 	host_remove("journal");
 }
 
 const struct suite_test stores_tests[] = {
-	{ "the journal is compatible with older versions",
-	    journal_is_compatible_with_older_versions },
+	{ "the journal of an older version is read",
+	    journal_of_an_older_version_is_read },
 	{ "the journal keeps a start time until the next boot",
 	    journal_keeps_start_time_until_next_boot },
 	{ "a damaged file is replaced or kept",

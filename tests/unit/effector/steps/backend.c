@@ -1,5 +1,5 @@
 /* Test the operations that start, stop and restart a server. */
-#include "effector/spread/spread_status.h"
+#include "effector/spread_status.h"
 #include "tests/unit/effector/steps/world.h"
 
 #define OLLAMA		"/api/version 200 {'version':'1'};/api/generate 200;"

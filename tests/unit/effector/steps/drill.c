@@ -63,6 +63,10 @@ drill_needs_a_victim_and_a_working_router(void)
 	EXPECT_STEP(drill_begin, REFUSED,
 	    FAILING "(HTTP 0); check router.listen", NULL);
 	prepare(CHAT " 200 {};", STEP_FREEZE);
+	world.router_is_off = true;
+	EXPECT_STEP(drill_begin, REFUSED,
+	    FAILING "(HTTP 0); check router.listen", "");
+	prepare(CHAT " 200 {};", STEP_FREEZE);
 	world.started_lives_ms = 3500;
 	EXPECT_STEP(drill_begin, REFUSED, "cannot start traffic", NULL);
 }

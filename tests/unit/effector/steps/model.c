@@ -99,17 +99,17 @@ probes_read_the_lists_of_models(void)
 }
 
 static void
-pull_falls_back_on_the_server(void)
+pull_does_not_bypass_the_router(void)
 {
-#define DIRECT(status)							\
-	SCRIPTED(ABSENT "r/api/pull " #status " {};" STORED, DONE,	\
-	    "the backend has tiny", "/api/tags r/api/pull /api/pull /api/tags")
 #define FAILS(response, CODE, text)					\
-	SCRIPTED("r/api/pull 0;/api/pull " response ";" ABSENT, CODE,	\
-	    "cannot pull tiny: " text, NULL)
+	SCRIPTED("r/api/pull " response ";" ABSENT, CODE,		\
+	    "cannot pull tiny: " text, "/api/tags r/api/pull filter /api/tags")
 	static const struct scripted_step cases[] = {
 		SCRIPTED(STORED, DONE, "the backend has tiny", "/api/tags"),
-		DIRECT(0), DIRECT(401), DIRECT(403), DIRECT(404),
+		SCRIPTED("/api/tags 500 {};", UNKNOWN,
+		    "cannot list the backend's models", "/api/tags"),
+		FAILS("0", UNKNOWN, "the router is not responding"),
+		FAILS("401 {'error':'no key'}", UNKNOWN, "no key"),
 		FAILS("500 {'error':'pull model manifest: file does not "
 		    "exist'}", REFUSED, "the registry has no such model"),
 		FAILS("502", UNKNOWN, "no reason given (HTTP 502)"),
@@ -118,15 +118,27 @@ pull_falls_back_on_the_server(void)
 		FAILS("500 {'error':'no space left'}", REFUSED,
 		    "no space left"),
 		FAILS("500 {'error':'timeout'}", UNKNOWN, "timeout"),
-		SCRIPTED("r/api/pull 500 {'error':'timeout'};", UNKNOWN,
-		    "cannot pull tiny: timeout",
-		    "/api/tags r/api/pull filter /api/tags"),
 	};
 
 	EXPECT_STEPS(model_pull, cases);
 	EXPECT_TEXT(world.header, "Drover-Backend: n1/one");
-	EXPECT_TEXT(world.body,
-	    "{'model':'tiny','stream':false,'repair':false}");
+	EXPECT_TEXT(world.body, "{'model':'tiny','stream':false,"
+	    "'repair':false,'peers_only':false}");
+	world_reset(ABSENT "/api/pull 200 {};" STORED);
+	world_config.router.listen = "";
+	EXPECT_STEP(model_pull, DONE, "the backend has tiny",
+	    "/api/tags /api/pull /api/tags");
+
+	/* Without the router, neither a copy nor a cluster's pull is sent. */
+#define IS_OFF	"cannot pull tiny: the router is off; set router.listen to a " \
+		"free port"
+	world_reset(ABSENT);
+	world_config.router.listen = "";
+	step.flags = STEP_PEER;
+	EXPECT_STEP(model_pull, UNKNOWN, IS_OFF, "/api/tags*2");
+	world_reset(ABSENT);
+	world.router_is_off = true;
+	EXPECT_STEP(model_pull, UNKNOWN, IS_OFF, "/api/tags*2");
 }
 
 static void
@@ -236,7 +248,8 @@ const struct suite_test model_tests[] = {
 	{ "a load interprets each response", load_interprets_each_response },
 	{ "only a kept model stays loaded", only_a_kept_model_stays_loaded },
 	{ "probes read the lists of models", probes_read_the_lists_of_models },
-	{ "a pull falls back on the server", pull_falls_back_on_the_server },
+	{ "a pull does not bypass the router",
+	    pull_does_not_bypass_the_router },
 	{ "a long error keeps its end, in whole characters",
 	    long_error_keeps_its_end_in_whole_characters },
 	{ "a removal unloads the model first", removal_unloads_first },

@@ -92,7 +92,7 @@ world_reset(const char *script)
 	world_backend.name = "one";
 	world_config = (struct config){ .backends = &world_backend,
 		.backend_count = 1, .node.name = "n1", .rpc.command = "",
-		.healing.drill_key_file = "" };
+		.router.listen = "127.0.0.1:2", .healing.drill_key_file = "" };
 	step = (struct step_context){ .config = &world_config,
 		.directory = world_directory, .logs = "/logs",
 		.state_directory = world_directory,
@@ -286,6 +286,11 @@ MOCK(long, ask_router, UNUSED const struct config *config, const char *path,
 	if (head != NULL)
 		fputs("Drover-Backend: n1/one\r\n", head);
 	return respond(name, body, object);
+}
+
+MOCK(bool, occupant_is_router, const char *listen)
+{
+	return listen[0] != '\0' && !world.router_is_off;
 }
 
 MOCK(void, ask_filter_error, BACKEND, UNUSED json_t *object)

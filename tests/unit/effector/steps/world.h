@@ -10,6 +10,7 @@
 
 #include "effector/builtin.h"
 #include "effector/server/container.h"
+#include "effector/server/occupant.h"
 #include "effector/server/unit.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -46,7 +47,7 @@ struct world {
 	size_t		 leftovers;	/* in each family */
 	struct runner	 runner;
 	struct occupant	 occupant;
-	bool		 holder_is_proxy;
+	bool		 holder_is_proxy, router_is_off;
 
 	struct owner_search search;
 	struct unit_status unit;

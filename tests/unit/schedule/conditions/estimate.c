@@ -236,7 +236,7 @@ time_before_output_is_divided(void)
 	VARY(DROVER_DELAY_PROMPT, facts.repeated = 0.75f, facts.first_ms = 500);
 	VARY(DROVER_DELAY_CACHE, facts.repeated = 0.75f, facts.first_ms = 500,
 	    facts.moved = true);
-	VARY(DROVER_DELAY_PROMPT, facts.repeated = 0.75f,
+	VARY(DROVER_DELAY_UNKNOWN, facts.repeated = 0.75f,
 	    baseline.prompt_token_ms = 0);
 	VARY(DROVER_DELAY_CACHE, facts.repeated = 0.75f,
 	    facts.report.cached = 374);

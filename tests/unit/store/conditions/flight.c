@@ -548,6 +548,28 @@ record_in_tail(void)
 	flip_byte(path_to("tail"), offsetof(struct flight_tail, field) + 3)
 
 static void
+open_file_is_deleted_or_truncated(void)
+{
+	for (int deletes = 0; deletes < 2; deletes++) {
+		char name[FLIGHT_NAME_BYTES], path[PATH_MAX];
+		struct flight_files files;
+
+		record_in_tail();
+		CHECK(0, flight_files_list(&files, path_to("flight")));
+		flight_file_name(&files.files[0], name);
+		flight_files_free(&files);
+		str_setf(path, sizeof(path), "%s/%s", path_to("flight"), name);
+		CHECK(0, deletes ? unlink(path) : truncate(path, 0));
+		CHECK(deletes ? 0 : -EUCLEAN, flight_log_sync(scene.log));
+		if (deletes)
+			CHECK(1, replayed_second());
+		append_step(2 * NS_PER_S);
+		CHECK(0, flight_log_sync(scene.log));
+		CHECK(2, replayed_second());
+	}
+}
+
+static void
 tail_counts_only_for_its_own_file(void)
 {
 	BASELINE(1, record_in_tail, replayed_second);
@@ -611,6 +633,8 @@ const struct suite_test flight_tests[] = {
 	    replay_finds_nearest_earlier_record },
 	{ "a replay survives failed allocations",
 	    replay_survives_failed_allocations },
+	{ "the open file is deleted or truncated",
+	    open_file_is_deleted_or_truncated },
 	{ "a tail counts only for its own file",
 	    tail_counts_only_for_its_own_file },
 	{ "only unreadable bytes are removed",
