@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/idle.h"
 #include "man/config_tables.h"
 #include "man/mdoc.h"
 
@@ -55,15 +54,13 @@ print_allowed(const char *type, const char *minimum, const char *maximum)
 }
 
 /* The lists of drover.conf(5).  Only the main list has section headings. */
-enum config_list { LIST_MAIN, LIST_COMPATIBILITY, LIST_UNUSED };
+enum config_list { LIST_MAIN, LIST_COMPATIBILITY };
 
 static enum config_list
 classify_path(const char *path)
 {
 	static const char prefix[] = "fault_tolerance";
 
-	if (idle_parameter(path))
-		return LIST_UNUSED;
 	return strncmp(path, prefix, sizeof(prefix) - 1) == 0 ?
 	    LIST_COMPATIBILITY : LIST_MAIN;
 }
@@ -84,10 +81,8 @@ print_parameter(enum config_list list, const char *path, const char *name,
 		printf(" %s %s", value != NULL && value[0] == '\0' ? "Pq" : ";",
 		    strcmp(change, "RESTART") == 0 ? "restart" : "per node");
 	putchar('\n');
-	if (list != LIST_UNUSED) {
-		mdoc_paragraph(help);
-		puts(".br");
-	}
+	mdoc_paragraph(help);
+	puts(".br");
 	print_allowed(type, minimum, maximum);
 }
 
@@ -140,12 +135,6 @@ void
 table_config_compatibility(void)
 {
 	config_print(LIST_COMPATIBILITY);
-}
-
-void
-table_config_unused(void)
-{
-	config_print(LIST_UNUSED);
 }
 
 void

@@ -4,10 +4,8 @@
 
 /* Print all parameters outside the fault_tolerance section. */
 void	table_config(void);
-/* Print the fault_tolerance parameters that have an effect. */
+/* Print the fault_tolerance parameters. */
 void	table_config_compatibility(void);
-/* Print the parameters that are accepted but have no effect. */
-void	table_config_unused(void);
 /* Print the constraints between parameters. */
 void	table_config_rules(void);
 

@@ -40,7 +40,7 @@ table_diagnoses(void)
 	mdoc_item("Cm", word);						\
 	putchar('\n');							\
 	mdoc_paragraph(help);
-#include "daemon/detect/health/diagnoses.def"
+#include "lib/detect/health/diagnoses.def"
 #undef DIAGNOSIS
 	puts(".El");
 }

@@ -23,7 +23,7 @@ table_endpoints(void)
 	print_endpoint(#METHOD, path, help);
 #define INFERENCE(path, DIALECT, KIND, canonical, help)			\
 	print_endpoint("POST", path, help);
-#include "daemon/protocol/endpoints.def"
+#include "lib/protocol/endpoints.def"
 #undef INFERENCE
 #undef ENDPOINT
 	puts(".El");

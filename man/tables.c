@@ -407,7 +407,6 @@ static const struct fragment fragments[] = {
 	{ "config", table_config },
 	{ "config-compatibility", table_config_compatibility },
 	{ "config-rules", table_config_rules },
-	{ "config-unused", table_config_unused },
 	{ "cpu-reasons", table_cpu_reasons },
 	{ "dictionaries", dictionaries },
 	{ "delays", table_delays },
