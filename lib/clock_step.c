@@ -48,73 +48,94 @@ clock_step_follow_ns(int64_t start_ns, int64_t offset_ns)
 	    (clock_step_get_offset_ns() - offset_ns) / NS_PER_MS);
 }
 
+/* In a full list, the oldest step is added to the next one. */
+static void
+add_step(struct clock_steps *steps, int64_t size_ms, int64_t now_ms)
+{
+	if (steps->count == CLOCK_STEPS_MAX) {
+		steps->list[1].size_ms += steps->list[0].size_ms;
+		memmove(steps->list, steps->list + 1,
+		    --steps->count * sizeof(*steps->list));
+	}
+	steps->list[steps->count].at_ms = now_ms;
+	steps->list[steps->count++].size_ms = size_ms;
+}
+
 void
 clock_steps_check(struct clock_steps *steps, int64_t offset_ns, int64_t now_ms)
 {
 	int64_t step_ms = round_step_ms((offset_ns - steps->offset_ns) /
 	    NS_PER_MS);
 
+	if (steps->has_offset && step_ms != 0)
+		add_step(steps, step_ms, now_ms);
+	steps->is_dirty |= !steps->has_offset || step_ms != 0;
+	steps->has_offset = true;
 	steps->offset_ns = offset_ns;
-	now_ms = MAX(now_ms, 1);
-	if (steps->since_ms == 0) {
-		steps->since_ms = now_ms;
-	} else if (step_ms != 0) {
-		if (steps->first_ms == 0)
-			steps->first_ms = now_ms;
-		steps->last_ms = now_ms;
-		steps->sum_ms += step_ms;
-	} else if (now_ms >= MAX(steps->since_ms, steps->last_ms)) {
-		return;
-	}
 	/* After a restart, the time base may resume from an earlier time. */
-	steps->since_ms = MIN(steps->since_ms, now_ms);
-	steps->first_ms = MIN(steps->first_ms, now_ms);
-	steps->last_ms = MIN(steps->last_ms, now_ms);
-	steps->is_dirty = true;
+	for (size_t i = 0; i < steps->count; i++) {
+		steps->is_dirty |= steps->list[i].at_ms > now_ms;
+		steps->list[i].at_ms = MIN(steps->list[i].at_ms, now_ms);
+	}
+}
+
+static void
+load_steps(struct clock_steps *steps, const char *path)
+{
+	/* file_read_text() needs space for a NUL. */
+	struct clock_steps saved[2];
+
+	if (file_read_text(path, 0, (char *)saved, sizeof(saved)) ==
+	    sizeof(*steps) && saved->count <= CLOCK_STEPS_MAX)
+		*steps = *saved;
+	if (file_read_line("/proc/sys/kernel/random/boot_id", saved->boot,
+	    sizeof(saved->boot)) != 0)
+		str_set(saved->boot, sizeof(saved->boot), "unknown");
+	/* The offsets of two boots differ without a step. */
+	if (strncmp(saved->boot, steps->boot, sizeof(steps->boot)) != 0)
+		steps->has_offset = false;
+	str_set(steps->boot, sizeof(steps->boot), saved->boot);
 }
 
 void
 clock_steps_keep(struct clock_steps *steps, const char *directory)
 {
-	/* file_read_text() needs space for a NUL. */
-	struct clock_steps saved[2];
 	char path[PATH_MAX];
 
 	if (steps->boot[0] != '\0' && !steps->is_dirty)
 		return;
 	str_setf(path, sizeof(path), "%s/clock-steps", directory);
 	steps->is_dirty = false;
-	if (steps->boot[0] != '\0')
+	if (steps->boot[0] == '\0')
+		load_steps(steps, path);
+	else
 		(void)file_replace(path, 0600, &(struct file_piece){ steps,
 		    sizeof(*steps) }, 1, FILE_UNSYNCED);
-	else if (file_read_line("/proc/sys/kernel/random/boot_id", steps->boot,
-	    sizeof(steps->boot)) != 0)
-		str_set(steps->boot, sizeof(steps->boot), "unknown");
-	else if (file_read_text(path, 0, (char *)saved, sizeof(saved)) ==
-	    sizeof(*steps) && strcmp(saved->boot, steps->boot) == 0)
-		*steps = *saved;
 }
 
 int64_t
 clock_steps_restate_ms(const struct clock_steps *steps,
     struct clock_moment start, struct clock_moment end)
 {
-	int64_t step_ms;
-	bool was_stepped;
+	int64_t step_ms = round_step_ms(end.wall_ms - start.wall_ms -
+	    (end.steady_ms - start.steady_ms)), sum_ms = 0;
+	bool is_sum_known = true;
 
-	if (steps == NULL || steps->since_ms == 0 || start.wall_ms == 0)
+	if (steps == NULL || !steps->has_offset || start.wall_ms == 0 ||
+	    step_ms == 0)
 		return start.wall_ms;
-	was_stepped = start.steady_ms >= steps->since_ms &&
-	    start.steady_ms <= steps->last_ms &&
-	    end.steady_ms + NOTICE_MS >= steps->first_ms;
-	if (!was_stepped && start.wall_ms <= end.wall_ms)
-		return start.wall_ms;
-	step_ms = round_step_ms(end.wall_ms - start.wall_ms -
-	    (end.steady_ms - start.steady_ms));
-	/* Whatever exceeds all of the steps together is downtime. */
-	if (was_stepped && step_ms != 0 && start.steady_ms <= steps->first_ms &&
-	    end.steady_ms >= steps->last_ms &&
-	    start.wall_ms + steps->sum_ms <= end.wall_ms)
-		step_ms = MIN(step_ms, steps->sum_ms);
-	return start.wall_ms + step_ms;
+	for (size_t i = 0; i < steps->count; i++) {
+		int64_t at_ms = steps->list[i].at_ms;
+
+		if (at_ms >= start.steady_ms && at_ms <= end.steady_ms)
+			sum_ms += steps->list[i].size_ms;
+		else if (at_ms > end.steady_ms &&
+		    at_ms <= end.steady_ms + NOTICE_MS)
+			is_sum_known = false;
+	}
+	/* Only a step, even an unseen one, can put an end before its start. */
+	if (!is_sum_known || start.wall_ms + sum_ms > end.wall_ms)
+		return start.wall_ms + step_ms;
+	/* Whatever exceeds the steps is downtime. */
+	return start.wall_ms + (sum_ms == 0 ? 0 : MIN(step_ms, sum_ms));
 }

@@ -9,18 +9,22 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define CLOCK_STEPS_MAX	64
+
 /*
- * The steps that a process has seen, dated in a time base that may stand still
+ * The steps that a node has seen, dated in a time base that may stand still
  * while the process is not running, such as cluster time.  Start with zeroes.
+ * The file "clock-steps" has this layout.
  */
 struct clock_steps {
-	int64_t	offset_ns;	/* at the latest check */
-	int64_t	since_ms;	/* the first check */
-	int64_t	first_ms;	/* the first step, or 0 */
-	int64_t	last_ms;	/* the latest step, or 0 */
-	int64_t	sum_ms;		/* of all steps */
 	char	boot[40];	/* the kernel's boot ID, once it is read */
-	bool	is_dirty;	/* for clock_steps_keep() */
+	int64_t	offset_ns;	/* at the latest check */
+	struct {
+		int64_t	at_ms, size_ms;
+	}	list[CLOCK_STEPS_MAX];	/* the oldest first */
+	uint8_t	count;
+	uint8_t	has_offset;	/* from this boot */
+	uint8_t	is_dirty;	/* for clock_steps_keep() */
 };
 
 /* A moment on the wall clock and in the time base of struct clock_steps. */
@@ -46,7 +50,7 @@ int64_t	clock_step_follow_ns(int64_t start_ns, int64_t offset_ns);
 void	clock_steps_check(struct clock_steps *steps, int64_t offset_ns,
 	    int64_t now_ms);
 /*
- * Before each check, carry the steps across restarts within one boot.  The
+ * Before each check, carry the steps across restarts and reboots.  The
  * first call reads a file in the directory, and later ones save any change.
  */
 void	clock_steps_keep(struct clock_steps *steps, const char *directory);

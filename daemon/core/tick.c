@@ -217,7 +217,7 @@ core_tick(struct core *core)
 	error = show_name_nodes(core);
 	measure_stores(core);
 	clock_steps_keep(&core->shared.watched.steps,
-	    core->options.runtime_directory);
+	    core->options.state_directory);
 	shared_watch(&core->shared);
 	cluster_tasks(&core->cluster);
 	modules_poll(&core->modules);

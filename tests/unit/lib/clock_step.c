@@ -73,7 +73,40 @@ steps_outlast_a_restart(void)
 	scratch_remove(directory);
 }
 
+static void
+steps_outlast_a_reboot(void)
+{
+	struct clock_steps before = { 0 }, after = { 0 };
+	char directory[SCRATCH_BYTES];
+
+	scratch_make(directory, "steps");
+	clock_steps_keep(&before, directory);
+	clock_steps_check(&before, 0, 1000000);
+	clock_steps_check(&before, STEP_MS * NS_PER_MS, 2010000);
+	before.boot[0] = 'x';
+	clock_steps_keep(&before, directory);
+	/* The offset of the next boot is not a step. */
+	clock_steps_keep(&after, directory);
+	clock_steps_check(&after, 9 * STEP_MS * NS_PER_MS, 2020000);
+	CU_ASSERT_EQUAL(measure_ms(&after, 2000000, STEP_MS + 9000), 69000);
+	scratch_remove(directory);
+}
+
+static void
+downtime_between_steps_is_kept(void)
+{
+	struct clock_steps steps = { 0 };
+
+	/* This overfills the list, which keeps the latest steps. */
+	for (int64_t i = 0; i < 2 * CLOCK_STEPS_MAX; i++)
+		clock_steps_check(&steps, i * STEP_MS * NS_PER_MS, i * 200000);
+	CU_ASSERT_EQUAL(measure_ms(&steps, 20010000, 9000), 69000);
+	CU_ASSERT_EQUAL(measure_ms(&steps, 19990000, STEP_MS + 9000), 69000);
+}
+
 static const struct suite_test tests[] = {
+	{ "steps outlast a reboot", steps_outlast_a_reboot },
+	{ "downtime between steps is kept", downtime_between_steps_is_kept },
 	{ "steps outlast a restart",
 	    steps_outlast_a_restart },
 	{ "steps are distinguished from downtime",
