@@ -15,6 +15,8 @@
 #define DAY_S	86400
 /* A graph that ended this recently was meant to end now. */
 #define DELAY_S	10
+#define MEAN(sum, count)						\
+	"CAST(round(1.0 * " sum " / (" count ")) AS INTEGER)"
 
 /* A sum of 0 tokens is unknown if the tokens of some requests are missing. */
 static const char sums[] =
@@ -56,16 +58,68 @@ begin_reading(struct usage_db *db)
 	(void)usage_sql_run(db, NULL, "BEGIN");
 }
 
+/*
+ * Return a JSON array of the nodes with a run that has a counter in the periods
+ * around the range, but not in the next finer table.  A run is numbered by its
+ * start in microseconds, and ends before the next one.
+ */
+static json_t *
+find_coarse_nodes(struct usage_db *db, const struct usage_range *range,
+    enum usage_period period, const char *counter)
+{
+	const struct usage_table *coarse = &usage_tables[period];
+	const struct usage_table *fine = coarse + 1;
+	long long seconds = usage_tables[range->period].seconds;
+	long long start_s = range->first * seconds;
+	long long end_s = (range->last + 1) * seconds;
+	long long first = start_s / coarse->seconds;
+	long long last = (end_s - 1) / coarse->seconds;
+	long long parts = coarse->seconds / fine->seconds;
+	char *text = NULL;
+
+	if (range->period <= period)
+		return json_array();
+	begin_reading(db);
+	(void)usage_sql_run(db, &text, "WITH runs AS (SELECT DISTINCT node, "
+	    "run FROM %s WHERE %s BETWEEN %lld AND %lld AND %s > 0) "
+	    "SELECT json_group_array(DISTINCT node) FROM (SELECT * FROM runs "
+	    "EXCEPT SELECT node, run FROM %s WHERE %s BETWEEN %lld AND %lld "
+	    "AND %s > 0) AS r WHERE run / 1000000 < %lld AND NOT EXISTS "
+	    "(SELECT 1 FROM runs WHERE node = r.node AND run > r.run AND "
+	    "run / 1000000 < %lld)", coarse->name, coarse->period, first, last,
+	    counter, fine->name, fine->period, parts * first,
+	    parts * (last + 1) - 1, counter, end_s, start_s);
+	return usage_sql_parse(text);
+}
+
+json_t *
+usage_report_daily_nodes(struct usage_db *db, const struct usage_range *range)
+{
+	return find_coarse_nodes(db, range, USAGE_DAY, "requests");
+}
+
+/* Releases before 0.19.0 did not store energy by minute. */
+static bool
+has_all_energy(struct usage_db *db, const struct usage_range *range)
+{
+	json_t *nodes = find_coarse_nodes(db, range, USAGE_HOUR, "energy_mj");
+	bool has_all = json_array_size(nodes) == 0;
+
+	json_decref(nodes);
+	return has_all;
+}
+
 char *
 usage_report_rows(struct usage_db *db, const struct usage_range *range,
     const char *by)
 {
 	const struct usage_table *table = &usage_tables[range->period];
 	char labels[256] = "", time[64], *text = NULL;
-	const char *at;
+	const char *at, *energy;
 	int length;
 
 	begin_reading(db);
+	energy = has_all_energy(db, range) ? "energy_mj" : "0";
 	for (at = by; *at != '\0'; at += length + (at[length] == ',')) {
 		length = (int)strcspn(at, ",");
 		str_add(labels, sizeof(labels), "'%.*s', %.*s, ", length, at,
@@ -74,18 +128,18 @@ usage_report_rows(struct usage_db *db, const struct usage_range *range,
 	str_setf(time, sizeof(time), "%s * %d, 'unixepoch'", table->period,
 	    table->seconds);
 	(void)usage_sql_run(db, &text, "SELECT CASE WHEN count(*) <= %d THEN "
-	    "json_group_array(json_object(%s%s, 'ttft_ms', ttft_sum_ms / "
-	    "(completed - untimed), "
-	    "'duration_ms', duration_sum_ms / completed, "
-	    "'estimated_wh', nullif(energy_mj, 0) / 3.6e6, "
-	    "'estimated_cost', nullif(energy_mj * %.15e, 0) / 3.6e9)) "
+	    "json_group_array(json_object(%s%s, "
+	    "'ttft_ms', " MEAN("ttft_sum_ms", "completed - untimed") ", "
+	    "'duration_ms', " MEAN("duration_sum_ms", "completed") ", "
+	    "'estimated_wh', nullif(%s, 0) / 3.6e6, "
+	    "'estimated_cost', nullif(%s * %.15e, 0) / 3.6e9)) "
 	    "END FROM (SELECT %s%s FROM (SELECT "
 	    "strftime('%%Y-%%m-%%dT%%H:%%M:00Z', %s) AS minute, "
 	    "strftime('%%Y-%%m-%%dT%%H:00:00Z', %s) AS hour, "
 	    "date(%s) AS day, strftime('%%Y-%%m', %s) AS month, "
 	    "node, key, model%s FROM %s AS t WHERE t.%s BETWEEN %lld AND %lld "
 	    "AND keyed < %d) %s %s %s %s LIMIT %d + 1)", USAGE_REPORT_ROWS,
-	    labels, usage_sql_members + 1, db->energy_price,
+	    labels, usage_sql_members + 1, energy, energy, db->energy_price,
 	    *by != '\0' ? by : "0",
 	    sums, time, time, time, time, usage_sql_names, table->name,
 	    table->period, (long long)range->first, (long long)range->last,
@@ -119,33 +173,6 @@ usage_report_gaps(struct usage_db *db, const struct usage_range *range)
 	    "model + 0 < %lld GROUP BY day, node)", start_s / DAY_S,
 	    USAGE_GAP + (int)range->period, start_s,
 	    ((long long)range->last + 1) * seconds);
-	return usage_sql_parse(text);
-}
-
-/*
- * Find the runs that have requests on the days of the range, but no hours.  A
- * run is numbered by its start in microseconds, and ends before the next one.
- */
-json_t *
-usage_report_daily_nodes(struct usage_db *db, const struct usage_range *range)
-{
-	long long seconds = usage_tables[range->period].seconds;
-	long long start_s = range->first * seconds;
-	long long end_s = (range->last + 1) * seconds;
-	long long first = start_s / DAY_S, last = (end_s - 1) / DAY_S;
-	char *text = NULL;
-
-	if (range->period == USAGE_DAY)
-		return json_array();
-	begin_reading(db);
-	(void)usage_sql_run(db, &text, "WITH runs AS (SELECT DISTINCT node, "
-	    "run FROM usage WHERE day BETWEEN %lld AND %lld AND requests > 0) "
-	    "SELECT json_group_array(DISTINCT node) FROM (SELECT * FROM runs "
-	    "EXCEPT SELECT node, run FROM hours WHERE hour BETWEEN %lld AND "
-	    "%lld) AS r WHERE run / 1000000 < %lld AND NOT EXISTS (SELECT 1 "
-	    "FROM runs WHERE node = r.node AND run > r.run AND "
-	    "run / 1000000 < %lld)", first, last, 24 * first, 24 * last + 23,
-	    end_s, start_s);
 	return usage_sql_parse(text);
 }
 
