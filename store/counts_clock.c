@@ -114,7 +114,7 @@ counts_clock_rewind(const char *path, const char *copy, int64_t leap_ms,
 	int64_t midnight_ms = leap_ms - leap_ms % DAY_MS;
 	struct counts_sum later = sum_rows(path, midnight_ms, INT64_MAX);
 	bool has_copy = access(copy, F_OK) == 0;
-	char parked[PATH_MAX];
+	char parked[PATH_MAX], merged[PATH_MAX + 8];
 
 	/* Without space for a copy, the file has the only earlier counts. */
 	if (!has_copy &&
@@ -123,9 +123,18 @@ counts_clock_rewind(const char *path, const char *copy, int64_t leap_ms,
 	(void)series_header_undo(copy);
 	if (has_copy && is_replacement(path, copy, midnight_ms))
 		return;
+	/* After a crash, a changed copy would receive the counts again. */
+	str_setf(merged, sizeof(merged), "%s" SERIES_PARTIAL, copy);
+	if (later.found && (!has_copy || series_leap_copy(copy, merged)) &&
+	    write_sum(merged, &later, now_ms) == 0 &&
+	    rename(merged, path) == 0) {
+		(void)unlink(copy);
+		return;
+	}
+	(void)unlink(merged);
 	/* On a full disk, the history matters more than the latest counts. */
-	if (write_sum(copy, &later, now_ms) == 0 ||
-	    (has_copy && file_set_aside(path, SERIES_PARKED, parked) == 0))
+	if (has_copy && (!later.found ||
+	    file_set_aside(path, SERIES_PARKED, parked) == 0))
 		(void)rename(copy, path);
 }
 

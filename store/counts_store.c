@@ -121,9 +121,8 @@ add_to_file(struct counts_store *store, const char *model,
 	if (store->due_ms == 0)
 		store->due_ms = store->tracker.now_ms + COUNTS_BATCH_MS;
 	if (is_live && is_behind(store)) {
-		/* A replay would skip these counts, so write them soon. */
-		store->due_ms = MIN(store->due_ms,
-		    store->tracker.now_ms + COUNTS_STEP_MS);
+		/* A replay would skip these counts, so write them at once. */
+		store->due_ms = store->tracker.now_ms;
 		dated.from_ms = store->written_ms;
 		dated.to_ms = store->written_ms + 1;
 	}

@@ -22,7 +22,6 @@
 
 /* The name of a copy continues with the times before and after the leap. */
 #define COPY_INFIX	".rrd.before."
-#define PARTIAL_SUFFIX	".part"
 /* The clock is trusted once it has run for this long since a leap. */
 #define TRUSTED_S	(3 * DAY_MS / MS_PER_S)
 /* A smaller correction does not move the clock across either end of a leap. */
@@ -128,7 +127,7 @@ find_leap(struct series_set *set, const char *path, void *context)
 	if (parse_copy(path, &leap))
 		remember_leap(&set->leaps, &leap);
 	else if (strstr(strrchr(path, '/'), COPY_INFIX) != NULL &&
-	    str_has_suffix(path, PARTIAL_SUFFIX))
+	    str_has_suffix(path, SERIES_PARTIAL))
 		(void)unlink(path);
 }
 
@@ -142,19 +141,20 @@ delete_obsolete_copy(struct series_set *set, const char *path, void *context)
 		(void)unlink(path);
 }
 
-static int
-write_copy(int from, const char *path)
+bool
+series_leap_copy(const char *path, const char *copy)
 {
-	int to = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
-	int error;
+	int from = open(path, O_RDONLY | O_CLOEXEC), to;
+	bool is_copied;
 
-	if (to == -1)
-		return -errno;
-	error = file_copy(from, to);
-	if (error == 0 && fsync(to) != 0)
-		error = -errno;
-	close(to);
-	return error;
+	if (from == -1)
+		return false;
+	to = open(copy, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
+	is_copied = to != -1 && file_copy(from, to) == 0 && fsync(to) == 0;
+	if (to != -1)
+		close(to);
+	close(from);
+	return is_copied;
 }
 
 /* An interrupted copy must not be mistaken for a complete one. */
@@ -162,20 +162,16 @@ static void
 copy_file(const struct series_set *set, const char *path, const char *copy)
 {
 	const struct series_options *options = &set->options;
-	int file = open(path, O_RDONLY | O_CLOEXEC);
 	char partial[PATH_MAX + 8];
 	struct stat status;
 
-	if (file == -1)
-		return;
-	str_setf(partial, sizeof(partial), "%s" PARTIAL_SUFFIX, copy);
-	if (fstat(file, &status) == 0 && (options->can_spare == NULL ||
+	str_setf(partial, sizeof(partial), "%s" SERIES_PARTIAL, copy);
+	if (stat(path, &status) == 0 && (options->can_spare == NULL ||
 	    options->can_spare(options->context, (uint64_t)status.st_size)) &&
-	    write_copy(file, partial) == 0 && rename(partial, copy) == 0)
+	    series_leap_copy(path, partial) && rename(partial, copy) == 0)
 		(void)file_sync_name(copy);
 	else
 		(void)unlink(partial);
-	close(file);
 }
 
 void

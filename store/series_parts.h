@@ -183,6 +183,11 @@ bool	series_clock_unpark(const char *path, int64_t now_s);
 /* Close the file of a series, because it has been replaced. */
 void	series_clock_reopen(struct series *series);
 
+/* The suffix of an unfinished copy, which the next start deletes. */
+#define SERIES_PARTIAL	".part"
+
+/* Copy a file and sync the copy.  Returns false on failure. */
+bool	series_leap_copy(const char *path, const char *copy);
 /* Call before adding an image.  Notes a leap of the clock, or undoes one. */
 void	series_leap_check(struct series_set *set, int64_t now_s);
 /* Call before updating a file.  Copies it if the update crosses a leap. */

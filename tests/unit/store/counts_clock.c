@@ -18,6 +18,7 @@
 #include "store/flight_reader.h"
 #include "store/history.h"
 #include "store/series.h"
+#include "store/series_parts.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/store/moments.h"
 #include "tests/unit/suite.h"
@@ -326,8 +327,7 @@ clock_stays_behind(void)
 	run(INTERVAL_S, 0);
 	run(900, 1);
 	set_clock(-2 * HOUR_S, NONE);
-	run(900, 2);
-	run(100, 0);
+	run(1000, 2);
 	/* Nothing is left in memory, so a crash loses nothing. */
 	set_clock(offset_s, POWER_CUT);
 	run(100, 2);
@@ -504,7 +504,7 @@ block_updates(const char *copy, const char *original)
 	char undo[PATH_MAX];
 
 	(void)original;
-	str_setf(undo, sizeof(undo), "%s.undo", copy);
+	str_setf(undo, sizeof(undo), "%s.part.undo", copy);
 	CU_ASSERT_EQUAL(mkdir(undo, 0700), 0);
 }
 
@@ -515,6 +515,48 @@ unwritable_copy_is_put_back(void)
 	visit_copies(block_updates);
 	set_clock(0, NONE);
 	CU_ASSERT(has_early_history());
+	finish();
+}
+
+/* Keep the files under other names, so that a rename can be undone. */
+static void
+link_files(const char *copy, const char *original)
+{
+	const char *paths[] = { copy, original };
+	char kept[PATH_MAX];
+
+	for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+		str_setf(kept, sizeof(kept), "%s.kept", paths[i]);
+		CU_ASSERT_EQUAL(link(paths[i], kept), 0);
+	}
+}
+
+static void
+restore_link(struct series_set *visited, const char *kept, void *context)
+{
+	char path[PATH_MAX];
+
+	(void)visited;
+	(void)context;
+	if (!str_has_suffix(kept, ".kept"))
+		return;
+	str_setf(path, sizeof(path), "%.*s",
+	    (int)(strlen(kept) - strlen(".kept")), kept);
+	CU_ASSERT_EQUAL(rename(kept, path), 0);
+}
+
+/* A crash precedes the renames that put the copies back. */
+static void
+interrupted_rewind_counts_once(void)
+{
+	start_with_leap();
+	visit_copies(link_files);
+	series_leap_check(set, true_s);
+	series_visit_files(set, restore_link, NULL);
+	set_clock(0, POWER_CUT);
+	run(100, 0);
+	(void)series_flush(set, NULL);
+	CU_ASSERT(has_all_requests(true_s + 60));
 	finish();
 }
 
@@ -590,6 +632,8 @@ partial_copy_is_deleted(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a crash while copies are put back counts nothing twice",
+	    interrupted_rewind_counts_once },
 	{ "a wrong clock is corrected", wrong_clock_is_corrected },
 	{ "a clock stays behind", clock_stays_behind },
 	{ "a short range shows repeated minutes",
