@@ -155,6 +155,11 @@ test_stops(void)
 	CU_ASSERT(has("{'stop':null,'logit_bias':{'1':1}}"));
 	send_to("api.example", NULL, "{'logprobs':true}");
 	CU_ASSERT_FALSE(refuse(400, "{'error':'logprobs is not supported'}"));
+	send_to("api.mistral.ai", "/api/chat", "{" HI ",'logprobs':true}");
+	CU_ASSERT(has("{'logprobs':true}"));
+	send_to("api.mistral.ai", NULL, "{" HI ",'logprobs':false}");
+	CU_ASSERT_TRUE(refuse(422, "{'extra_forbidden':'logprobs'}"));
+	CU_ASSERT(has("{'logprobs':null}"));
 }
 
 static void
