@@ -44,6 +44,7 @@ struct config_errors {
 	 */
 	bool			 strict;
 	bool			 asks_users;	/* also reject unknown users */
+	bool			 reads_keys;	/* also reject bad key files */
 	bool			 as_root;	/* the core will run as root */
 	/*
 	 * Also reject each value that meant something else to a version for

@@ -252,14 +252,14 @@ check_encoding(struct diagnostics *diagnostics, const struct mark *mark,
 	text_file_free(&file);
 }
 
-/* For droverd -n and an upgrade, report files that hold no usable secret. */
+/* Report the files that hold no usable secret. */
 static void
 check_keys(const struct config *config, const struct origin *origin,
     struct diagnostics *diagnostics)
 {
 	size_t i;
 
-	if (!diagnostics->errors->asks_users && !diagnostics->errors->upgrades)
+	if (!diagnostics->errors->reads_keys && !diagnostics->errors->upgrades)
 		return;
 	for (i = 0; i < config->backend_count; i++)
 		check_key(diagnostics, rules_mark(origin, "backends", i,

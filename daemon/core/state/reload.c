@@ -552,6 +552,7 @@ reload_run(struct reload *reload, bool preview, int64_t confirm_ms,
 		    CLIP(reload->who, 24));
 		return RELOAD_PENDING;
 	}
+	report->errors.reads_keys = true;
 	if (reload_text_read(reload->options.path, &text, &report->errors) == 0)
 		(void)reload_make(reload, &text, &config, &report->errors);
 	if (config == NULL) {

@@ -78,7 +78,8 @@ other_encodings_and_labels_are_refused(void)
 		FORM("\"sk\" \n", -EBADMSG), FORM("AI21_API_KEY=sk", -EBADMSG),
 		FORM("bearer sk", -EBADMSG), FORM("api_key=sk", -EBADMSG),
 		FORM("Authorization: Bearer sk", -EBADMSG),
-		FORM("API_KEY: sk", -EBADMSG),
+		FORM("API_KEY: sk", -EBADMSG), FORM("API_KEY:sk", -EBADMSG),
+		FORM("API_KEY = sk", -EBADMSG), FORM("API_KEY= sk", -EBADMSG),
 		FORM("export OPENAI_API_KEY='sk'\n", -EBADMSG),
 	};
 	char key[KEY_FILE_BYTES];

@@ -217,6 +217,22 @@ live_parameters_applied(void)
 }
 
 static void
+invalid_key_file_is_refused(void)
+{
+	char text[256];
+
+	/* The configuration is its own key file, and starts with a quote. */
+	begin(SECOND);
+	snprintf(text, sizeof(text), "'healing': {drill_key_file: %s}\n", file);
+	write_file(text);
+	CU_ASSERT_EQUAL(run(0), RELOAD_REFUSED);
+	snprintf(text, sizeof(text), "healing: {drill_key_file: %s}\n", file);
+	write_file(text);
+	CU_ASSERT_EQUAL(run(0), RELOAD_DONE);
+	end();
+}
+
+static void
 a_preview_does_nothing(void)
 {
 	struct reload_report report = { 0 };
@@ -626,6 +642,7 @@ static const struct suite_test tests[] = {
 	    rollback_proceeds_despite_partial_failure },
 	{ "a change is undone if it cannot be recorded",
 	    change_undone_if_it_cannot_be_recorded },
+	{ "an invalid key file is refused", invalid_key_file_is_refused },
 	{ "settings override the file", settings_override_file },
 	{ "an invalid setting is skipped and reported",
 	    invalid_setting_skipped_and_reported },
