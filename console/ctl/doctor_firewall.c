@@ -6,6 +6,7 @@
 
 #include "doctor.h"
 #include "intercept/tool.h"
+#include "lib/loopback.h"
 #include "packet_filter.h"
 
 /* Returns NULL if the rules cannot be read. */
@@ -115,7 +116,7 @@ doctor_check_firewall(const json_t *server, struct note_list *notes)
 	json_t *rules = NULL;
 
 	if (port == 0 || !network_parse(&address, json_get_text(server,
-	    "address")) || network_is_loopback(&address))
+	    "address")) || loopback_has(&address))
 		return;
 	if (json_get_flag(server, "contained"))
 		obstacle = "the container engine forwards it, and a port that "

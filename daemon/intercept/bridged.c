@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/loopback.h"
 #include "lib/util.h"
 
 #define FIELD(name)	offsetof(struct bpf_sk_lookup, name)
@@ -129,7 +130,7 @@ add_address(struct address_list *list, const void *address)
 	const struct sockaddr_in *four = address;
 
 	if (four == NULL || four->sin_family != AF_INET ||
-	    ntohl(four->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET)
+	    loopback_has_ipv4(&four->sin_addr))
 		return;
 	if (list->count == ADDRESSES_MAX)
 		list->is_incomplete = true;

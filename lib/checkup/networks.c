@@ -6,6 +6,7 @@
 #include <ifaddrs.h>
 #include <stdio.h>
 
+#include "lib/loopback.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -47,13 +48,6 @@ network_has(const struct in6_addr *network, unsigned int prefix,
 	return memcmp(network->s6_addr, address->s6_addr, bytes) == 0 &&
 	    (bits == 0 || (network->s6_addr[bytes] ^
 	    address->s6_addr[bytes]) >> (8 - bits) == 0);
-}
-
-bool
-network_is_loopback(const struct in6_addr *address)
-{
-	return IN6_IS_ADDR_LOOPBACK(address) ||
-	    (IN6_IS_ADDR_V4MAPPED(address) && address->s6_addr[12] == 127);
 }
 
 bool
@@ -199,7 +193,7 @@ networks_classify(const struct networks *networks,
 {
 	const struct attached_network *at = networks->list;
 
-	if (network_is_loopback(address) ||
+	if (loopback_has(address) ||
 	    networks_find_own(networks, address) != NULL)
 		return FROM_MACHINE;
 	for (; at < networks->list + networks->count; at++)

@@ -58,7 +58,6 @@ const char *network_format(const struct in6_addr *address,
 /* Return true if two addresses agree in their first "prefix" bits. */
 bool	network_has(const struct in6_addr *network, unsigned int prefix,
 	    const struct in6_addr *address);
-bool	network_is_loopback(const struct in6_addr *address);
 bool	network_is_wildcard(const struct in6_addr *address);
 
 #endif

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "collect/socket_diag.h"
+#include "lib/loopback.h"
 #include "lib/str.h"
 
 /* TCP states; <netinet/tcp.h> conflicts with <linux/tcp.h>. */
@@ -515,13 +516,6 @@ is_route_here(const struct socket_diag *diag, ssize_t length)
 	return route.rtm_type == RTN_LOCAL;
 }
 
-static bool
-is_loopback(const struct in6_addr *address)
-{
-	return IN6_IS_ADDR_LOOPBACK(address) ||
-	    (IN6_IS_ADDR_V4MAPPED(address) && address->s6_addr[12] == 127);
-}
-
 bool
 socket_diag_is_here(struct socket_diag *diag,
     const struct sockaddr_storage *address)
@@ -532,7 +526,7 @@ socket_diag_is_here(struct socket_diag *diag,
 
 	if (!socket_end_of(&end, address))
 		return false;
-	if (is_loopback(&end.address))
+	if (loopback_has(&end.address))
 		return true;
 	if (address->ss_family == AF_INET6)
 		memcpy(&six, address, sizeof(six));

@@ -8,6 +8,7 @@
 #include "config/config.h"
 #include "config/loader.h"
 #include "config/value.h"
+#include "lib/loopback.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "net/address.h"
@@ -167,13 +168,6 @@ form_text(const struct config_parameter *parameter, const char *text,
 	return copy;
 }
 
-static bool
-is_loopback(const char *host)
-{
-	return strcasecmp(host, "localhost") == 0 || str_has_prefix(host,
-	    "127.") || strcmp(host, "::1") == 0;
-}
-
 /* Check whether a connection to "host" reaches a socket bound to "own". */
 static bool
 reaches_listener(const char *host, const char *own)
@@ -184,7 +178,7 @@ reaches_listener(const char *host, const char *own)
 	if (strcasecmp(own, host) == 0)
 		return true;
 	if (strcmp(own, "0.0.0.0") == 0 || strcmp(own, "::") == 0)
-		return is_loopback(host);
+		return loopback_has_host(host);
 	return strcasecmp(host, "localhost") == 0 &&
 	    (strcmp(own, "127.0.0.1") == 0 || strcmp(own, "::1") == 0);
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/loopback.h"
 #include "net/address.h"
 #include "lib/str.h"
 
@@ -121,9 +122,8 @@ address_is_loopback(const struct sockaddr *address)
 	const struct sockaddr_in6 *six = (const void *)address;
 
 	if (address->sa_family == AF_INET)
-		return ntohl(four->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
-	return address->sa_family == AF_INET6 &&
-	    IN6_IS_ADDR_LOOPBACK(&six->sin6_addr);
+		return loopback_has_ipv4(&four->sin_addr);
+	return address->sa_family == AF_INET6 && loopback_has(&six->sin6_addr);
 }
 
 socklen_t

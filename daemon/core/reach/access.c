@@ -1,6 +1,7 @@
 #include "core/reach/access.h"
 
 #include "lib/json_get.h"
+#include "lib/loopback.h"
 
 /* A server without a unit or container must reappear within this time. */
 #define MOVE_MS		(5 * MINUTE_MS)
@@ -8,7 +9,7 @@
 static int
 rank_address(const struct in6_addr *address)
 {
-	return network_is_wildcard(address) ? 2 : !network_is_loopback(address);
+	return network_is_wildcard(address) ? 2 : !loopback_has(address);
 }
 
 void
@@ -42,7 +43,7 @@ find_listener(const struct server_access *access,
 		fit = socket_end_fit(&at->end, target);
 		if (IN6_IS_ADDR_UNSPECIFIED(&target->address))
 			fit = at->end.port == target->port &&
-			    !network_is_loopback(&at->end.address);
+			    !loopback_has(&at->end.address);
 		if (fit > best) {
 			best = fit;
 			found = at;
@@ -190,7 +191,7 @@ bool
 access_is_exposed(const struct server_access *access)
 {
 	return access->stranger_ms != 0 && !access->has_key &&
-	    !network_is_loopback(&access->address.address);
+	    !loopback_has(&access->address.address);
 }
 
 json_t *

@@ -2,6 +2,7 @@
 #include "core/reach/access.h"
 
 #include "config/backend_kind.h"
+#include "lib/loopback.h"
 
 #define ANY_HOST	"0.0.0.0"
 #define ADD(text, ...)	str_add(text, sizeof(text), __VA_ARGS__)
@@ -132,7 +133,7 @@ find_proxy(const struct server_access *access)
 
 	for (; at < access->listeners + access->listener_count; at++)
 		if (at->end.port == access->address.port &&
-		    !network_is_loopback(&at->end.address))
+		    !loopback_has(&at->end.address))
 			return at;
 	return NULL;
 }
@@ -154,7 +155,7 @@ access_describe(const struct server_access *access,
 	note = note_add(notes, "reach", false);
 	if (network_is_wildcard(&access->address.address))
 		describe_open(access, networks, note);
-	else if (network_is_loopback(&access->address.address))
+	else if (loopback_has(&access->address.address))
 		describe_loopback(access, find_proxy(access), note);
 	else
 		describe_single(access, networks, note);
@@ -182,7 +183,7 @@ access_explain_refusal(const struct server_access *access,
     const struct networks *networks, struct diagnosis *diagnosis)
 {
 	const struct recent_client *first = access_next_refused(access, NULL);
-	bool needs_network = !network_is_loopback(&access->address.address);
+	bool needs_network = !loopback_has(&access->address.address);
 	const struct recent_client *client;
 
 	if (first == NULL)
@@ -199,7 +200,7 @@ access_explain_refusal(const struct server_access *access,
 	    client = access_next_refused(access, client)) {
 		ADD(diagnosis->explanation, "%s %s", client == first ? "" : ",",
 		    NETWORK_TEXT(&client->peer));
-		needs_network |= !network_is_loopback(&client->target.address);
+		needs_network |= !loopback_has(&client->target.address);
 	}
 	/* Do not open a server to every network if it was bound to a VPN. */
 	if (needs_network)

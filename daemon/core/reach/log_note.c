@@ -1,5 +1,6 @@
 #include "core/reach/log_note.h"
 
+#include "lib/loopback.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text/capture_text.h"
@@ -17,7 +18,7 @@ has_outside_client(const struct server_access *access, int64_t since_ms)
 		return false;
 	for (size_t i = 0; i < access->client_count; i++)
 		if (access->clients[i].seen_ms > since_ms &&
-		    !network_is_loopback(&access->clients[i].peer))
+		    !loopback_has(&access->clients[i].peer))
 			return true;
 	return access->stranger_ms > since_ms;
 }

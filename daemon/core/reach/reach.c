@@ -8,6 +8,7 @@
 #include "core/publish/row_text.h"
 #include "intercept/record.h"
 #include "lib/file.h"
+#include "lib/loopback.h"
 #include "lib/vec.h"
 #include "net/listener_address.h"
 
@@ -110,7 +111,7 @@ choose_inner_port(void *context, const struct socket_seen *seen)
 {
 	struct socket_visit *visit = context;
 
-	if (!network_is_loopback(&seen->local.address) &&
+	if (!loopback_has(&seen->local.address) &&
 	    (visit->inner_port == 0 || seen->local.port < visit->inner_port))
 		visit->inner_port = seen->local.port;
 }
@@ -176,7 +177,7 @@ sample_local_clients(struct reach *reach, struct reached_server *server,
 	    networks_classify(&reach->networks,
 	    &count->active_client.address) == FROM_MACHINE;
 
-	if (network_is_loopback(&access->address.address) &&
+	if (loopback_has(&access->address.address) &&
 	    !access->is_contained)
 		is_used |= direct_ns > server->direct_ns ||
 		    (is_routed && server->is_intercepted);
@@ -252,7 +253,7 @@ sample_server(struct reach *reach, size_t which, bool polls)
 	}
 	if (access->is_contained && entry->work.server != 0 &&
 	    access->address.port != 0 &&
-	    !network_is_loopback(&access->address.address) &&
+	    !loopback_has(&access->address.address) &&
 	    (connections > server->connections ||
 	    status->value[BACKEND_METRIC_slots_busy] > 0 ||
 	    (polls && connections > 0)))
@@ -293,7 +294,7 @@ follow_ports(struct reach *reach)
 			continue;
 		needs_router |= access_next_refused(&server->access, NULL) !=
 		    NULL;
-		if (!network_is_loopback(&server->access.address.address) &&
+		if (!loopback_has(&server->access.address.address) &&
 		    count < ARRAY_SIZE(ports) - 1)
 			ports[count++] = server->access.address.port;
 	}
@@ -407,7 +408,7 @@ confirm_findings(struct faults *faults, const struct server_access *access)
 			client = other;
 	if (client != NULL) {
 		str_fmt(text, sizeof(text), "%s%s can no longer connect to "
-		    "port %u", network_is_loopback(&client->peer) ?
+		    "port %u", loopback_has(&client->peer) ?
 		    "programs on this machine" : NETWORK_TEXT(&client->peer),
 		    count > 1 ? " and other clients" : "", client->target.port);
 		faults_confirm(faults, FAULT_CLIENTS_REFUSED, access->name,

@@ -12,6 +12,7 @@
 
 #include <linux/rtnetlink.h>
 
+#include "lib/loopback.h"
 #include "lib/str.h"
 
 /* Convert an address to IPv6 form. Returns false if it is not IPv4 or IPv6. */
@@ -95,8 +96,7 @@ origin_is_here(const struct origin_addresses *addresses,
 
 	if (!address_of(address, &wanted))
 		return false;
-	if (IN6_IS_ADDR_LOOPBACK(&wanted) ||
-	    (IN6_IS_ADDR_V4MAPPED(&wanted) && wanted.s6_addr[12] == 127))
+	if (loopback_has(&wanted))
 		return true;
 	for (i = 0; i < addresses->count; i++)
 		if (memcmp(&addresses->list[i], &wanted, sizeof(wanted)) == 0 &&

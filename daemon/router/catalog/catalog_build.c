@@ -8,6 +8,7 @@
 
 #include "config/backend_kind.h"
 #include "http/http_url.h"
+#include "lib/loopback.h"
 #include "lib/str.h"
 #include "lib/vec.h"
 #include "router/catalog/catalog.h"
@@ -29,9 +30,7 @@ is_on_node(const struct drover_backend_row *row)
 	    row->repair == DROVER_REPAIR_CONTAINER)
 		return true;
 	return row->repair != DROVER_REPAIR_AGENTLESS &&
-	    http_url_parse(&url, row->url) == 0 &&
-	    (str_has_prefix(url.host, "127.") || strcmp(url.host, "::1") == 0 ||
-	    strcmp(url.host, "localhost") == 0);
+	    http_url_parse(&url, row->url) == 0 && loopback_has_host(url.host);
 }
 
 static void

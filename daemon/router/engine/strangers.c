@@ -7,6 +7,7 @@
 #include <drover/rows.h>
 
 #include "collect/socket_diag.h"
+#include "lib/loopback.h"
 #include "lib/str.h"
 #include "replica/model_name.h"
 #include "router/engine/request.h"
@@ -63,9 +64,7 @@ static bool
 is_local(const struct socket_end *client, const struct socket_end *server)
 {
 	return memcmp(&client->address, &server->address,
-	    sizeof(server->address)) == 0 ||
-	    (IN6_IS_ADDR_V4MAPPED(&server->address) &&
-	    server->address.s6_addr[12] == IN_LOOPBACKNET);
+	    sizeof(server->address)) == 0 || loopback_has(&server->address);
 }
 
 bool

@@ -13,6 +13,7 @@
 
 #include "http/http_url.h"
 #include "lib/json_get.h"
+#include "lib/loopback.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "net/dial.h"
@@ -51,8 +52,7 @@ parse_entry(struct tcp_entry *entry, const char *line)
 		return false;
 	str_setf(entry->address, sizeof(entry->address), count == 1 ? "%s" :
 	    "[%s]", text);
-	entry->is_loopback = str_has_prefix(text, "127.") ||
-	    strcmp(text, "::1") == 0;
+	entry->is_loopback = loopback_has_host(text);
 	return true;
 }
 
