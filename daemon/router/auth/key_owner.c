@@ -1,14 +1,11 @@
 #include "router/auth/key_owner.h"
 
 #include <stdbool.h>
-#include <string.h>
 
 #include <drover/rows.h>
 
 #include "lib/hash.h"
 #include "lib/str.h"
-
-#define FIRST_VERSION	"0.6"	/* the first with leases */
 
 static bool
 is_reachable(const struct drover_node_row *node)
@@ -26,7 +23,6 @@ key_owner_list(struct key_owners *owners, const struct drover_node_row *nodes,
 {
 	size_t daemons = 0, voters = 0, reached = 0;
 	struct key_owner *owner;
-	bool mixed = false;
 
 	owners->count = 0;
 	for (size_t i = 0; i < count; i++) {
@@ -40,17 +36,15 @@ key_owner_list(struct key_owners *owners, const struct drover_node_row *nodes,
 		if (!is_reachable(node))
 			continue;
 		reached += votes;
-		if (node->router[0] == '\0')
-			continue;
-		mixed |= strverscmp(node->version, FIRST_VERSION) < 0;
-		if (node->role == DROVER_MEMBER_KIND_PLAIN ||
+		if (node->router[0] == '\0' ||
+		    node->role == DROVER_MEMBER_KIND_PLAIN ||
 		    owners->count == KEY_OWNERS_MAX)
 			continue;
 		owner = &owners->list[owners->count++];
 		str_set(owner->node, sizeof(owner->node), node->name);
 		str_set(owner->address, sizeof(owner->address), node->router);
 	}
-	if (daemons < 2 || mixed || 2 * reached <= voters)
+	if (daemons < 2 || 2 * reached <= voters)
 		owners->count = 0;
 }
 

@@ -231,7 +231,7 @@ revocation_ends_a_wait(void)
 }
 
 static void
-owners_need_a_majority_of_new_routers(void)
+owners_need_a_majority(void)
 {
 	static struct drover_node_row nodes[3];
 	struct key_owners owners;
@@ -241,9 +241,6 @@ owners_need_a_majority_of_new_routers(void)
 			.router = "r", .state = DROVER_NODE_STATE_UP };
 	key_owner_list(&owners, nodes, 3);
 	CU_ASSERT_EQUAL(owners.count, 3);
-	strcpy(nodes[2].version, "0.5.1");
-	key_owner_list(&owners, nodes, 3);
-	CU_ASSERT_EQUAL(owners.count, 0);
 	nodes[2].state = DROVER_NODE_STATE_DOWN;
 	key_owner_list(&owners, nodes, 3);
 	CU_ASSERT_EQUAL(owners.count, 2);
@@ -261,8 +258,7 @@ static const struct suite_test tests[] = {
 	{ "new owner grants no new burst", new_owner_grants_no_new_burst },
 	{ "isolated router uses its share", isolated_router_uses_its_share },
 	{ "revocation ends a wait", revocation_ends_a_wait },
-	{ "owners need a majority of new routers",
-	    owners_need_a_majority_of_new_routers },
+	{ "owners need a majority", owners_need_a_majority },
 };
 
 SUITE_MAIN("router-lease", tests)
