@@ -207,7 +207,7 @@ requests_are_anonymous(void)
 
 /* A name must not survive in any column that can hold text from users. */
 static void
-no_column_keeps_a_name(void)
+every_column_is_anonymous(void)
 {
 	char text[INCIDENT_TEXT_BYTES];
 
@@ -278,7 +278,7 @@ static const struct suite_test tests[] = {
 	{ "names and addresses are replaced", names_are_replaced },
 	{ "programs are anonymous", programs_are_anonymous },
 	{ "requests are anonymous", requests_are_anonymous },
-	{ "no column keeps a name", no_column_keeps_a_name },
+	{ "names are replaced in every column", every_column_is_anonymous },
 	{ "other schemas are converted, within limits",
 	    other_schemas_are_converted },
 };
