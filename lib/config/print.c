@@ -209,8 +209,7 @@ int
 config_command(const char *path, bool print, bool service, FILE *out, FILE *err)
 {
 	struct config_errors errors = { .strict = true, .asks_users = true,
-		.reads_keys = true,
-		.as_root = !service && geteuid() == 0 };
+		.reads_keys = true, .as_root = !service && geteuid() == 0 };
 	struct config *config;
 	int status = 0;
 

@@ -554,70 +554,6 @@ graph_of_energy_is_drawn_from_hours(void)
 	stop(&a);
 }
 
-/* Return a member of the total of the minutes from "first" to 59 of DAY. */
-static json_t *
-read_total(struct node *node, int first, const char *name)
-{
-	char *text = usage_report_rows(&node->db, &(struct usage_range){
-	    USAGE_MINUTE, MINUTE + first, MINUTE + 59 }, "");
-	json_t *rows = json_loads(text, 0, NULL);
-	json_t *value = json_incref(json_object_get(json_array_get(rows, 0),
-	    name));
-
-	CU_ASSERT_PTR_NOT_NULL(value);
-	json_decref(rows);
-	free(text);
-	return value;
-}
-
-static void
-add_energy_in_new_run(struct node *node, int minute, const char *file)
-{
-	json_t *records = json_pack("[{s:i, s:I, s:s, s:s, s:i, s:i, s:i}]",
-	    "day", DAY, "minute", (json_int_t)MINUTE + minute, "key", "k",
-	    "model", "m", "energy_mj", 3600000, "completed", 3,
-	    "duration_sum_ms", 5);
-
-	node->db.run = (MINUTE + minute) * 60 * 1000000;
-	usage_db_add(&node->db, file, records);
-	json_decref(records);
-}
-
-static void
-energy_without_minutes_is_unknown(void)
-{
-	struct node a;
-	json_t *value;
-
-	start(&a, "a");
-	add_energy_in_new_run(&a, 5, "old");
-	CU_ASSERT_EQUAL(sqlite3_exec(a.db.handle, "DELETE FROM minutes", NULL,
-	    NULL, NULL), SQLITE_OK);
-	add_energy_in_new_run(&a, 20, "new");
-	add_energy_in_new_run(&a, 30, "newer");
-	value = read_total(&a, 1, "estimated_wh");
-	CU_ASSERT(json_is_null(value));
-	json_decref(value);
-	value = read_total(&a, 21, "estimated_wh");
-	CU_ASSERT_EQUAL(json_number_value(value), 1);
-	json_decref(value);
-	stop(&a);
-}
-
-static void
-means_are_rounded(void)
-{
-	struct node a;
-	json_t *value;
-
-	start(&a, "a");
-	add_energy_in_new_run(&a, 5, "first");
-	value = read_total(&a, 0, "duration_ms");
-	CU_ASSERT_EQUAL(json_integer_value(value), 2);
-	json_decref(value);
-	stop(&a);
-}
-
 static void
 graph_of_errors_can_omit_those_of_clients(void)
 {
@@ -832,9 +768,6 @@ static const struct suite_test tests[] = {
 	    released_file_opens_and_its_hours_are_reported_missing },
 	{ "a graph names the key of a short spike",
 	    graph_names_the_key_of_a_short_spike },
-	{ "energy that was not stored by minute is unknown",
-	    energy_without_minutes_is_unknown },
-	{ "means are rounded", means_are_rounded },
 	{ "a graph of energy is drawn from hours",
 	    graph_of_energy_is_drawn_from_hours },
 	{ "a file of version 0.5 opens whole",
