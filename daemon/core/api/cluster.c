@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <openssl/crypto.h>
@@ -15,8 +14,6 @@
 #include "lib/json_get.h"
 #include "rules/kind.h"
 #include "tls/authority.h"
-
-#define KEY_PATH	"/api/v1/cluster/key"
 
 /*
  * Return the next member that accepts connections, with its address, or NULL
@@ -223,57 +220,6 @@ asking_node(struct api_exchange *exchange)
 	return NULL;
 }
 
-/* A certificate request that may have to wait for a new key to be pinned. */
-struct certifying {
-	struct api_exchange	*exchange;
-	json_t		*body;
-	const char	*request;
-	const char	*router;	/* the router's request, or NULL */
-	char		 actor[ENTRY_NAME_MAX + 1];
-	char		 key[IDENTITY_FINGERPRINT_BYTES];
-};
-
-/* Sign the request if "reply" is a success, or else refuse with that reply. */
-static void
-certify(struct certifying *certifying, enum reply reply)
-{
-	struct api_exchange *exchange = certifying->exchange;
-	const struct row_node *node;
-
-	if (!reply_is_done(reply))
-		exchange_refuse(exchange, reply, "");
-	else if ((node = asking_node(exchange)) != NULL)
-		cluster_certify(exchange, node, certifying->request,
-		    certifying->router);
-	json_decref(certifying->body);
-	free(certifying);
-}
-
-static void
-pinned(void *context, const struct api_outcome *outcome)
-{
-	certify(context, (enum reply)outcome->result.reply);
-}
-
-/* Pin the new key, which other nodes must know before the node presents it. */
-static void
-pin_key(struct certifying *certifying, int64_t number)
-{
-	struct api_exchange *exchange = certifying->exchange;
-	const struct api_provider *provider = &exchange->api->provider;
-	struct entry entry = { .kind = ENTRY_NODE_PIN, .measured_index = -1 };
-
-	rights_name_node(certifying->actor, exchange->node);
-	entry.request = exchange->id;
-	entry.caller = (struct entry_caller){ .name = certifying->actor,
-		.origin = exchange->peer.origin, .role = ROLE_SYSTEM,
-		.via = VIA_SYSTEM };
-	(void)entry_add_target(&entry, exchange->node);
-	(void)entry_add_number(&entry, ARGUMENT_ID, number);
-	(void)entry_add_text(&entry, ARGUMENT_HASH, certifying->key);
-	provider->propose(provider->context, &entry, pinned, certifying);
-}
-
 /*
  * Get the fingerprint of the public key in a certificate request.  If the
  * request is malformed, store ""; it is rejected later, when it would be
@@ -290,39 +236,43 @@ read_key(const char *text, char key[IDENTITY_FINGERPRINT_BYTES])
 	X509_REQ_free(request);
 }
 
-/* Forward the request to the leader, which pins the key and signs. */
-static void
-ask_leader(struct certifying *certifying)
-{
-	struct api_exchange *exchange = certifying->exchange;
-	const char *detail;
-
-	json_decref(certifying->body);
-	free(certifying);
-	(void)request_set_target(&exchange->request, KEY_PATH,
-	    sizeof(KEY_PATH) - 1, &detail);
-	(void)route_find(&exchange->request, &exchange->match, &detail);
-	pass_on(exchange);
-}
-
 /*
  * Check a request that leaves the pinned key to the router.  Nothing is pinned
  * until the node uses its new key; see core/cluster/router_key.c.
  */
 static enum reply
-check_succession(const struct certifying *certifying)
+check_succession(const struct api_exchange *exchange, const char *request,
+    const char *router_request)
 {
-	const struct api_exchange *exchange = certifying->exchange;
 	const struct cluster_state *state = exchange_state(exchange);
 	const struct row_pin *pin = state_pin(state, exchange->node);
+	char key[IDENTITY_FINGERPRINT_BYTES];
 	char router[IDENTITY_FINGERPRINT_BYTES];
 
-	if (certifying->router == NULL)
+	if (router_request == NULL)
 		return REPLY_MISSING_FIELD;
-	read_key(certifying->router, router);
+	read_key(request, key);
+	read_key(router_request, router);
 	return pin != NULL && state_router_pin(state, exchange->node) == NULL &&
 	    strcmp(pin->key, router) == 0 &&
-	    strcmp(pin->key, certifying->key) != 0 ? REPLY_OK : REPLY_BAD_FIELD;
+	    strcmp(pin->key, key) != 0 ? REPLY_OK : REPLY_BAD_FIELD;
+}
+
+/* A renewal keeps the key, so it must wait until the leader has pinned it. */
+static enum reply
+check_renewal(const struct api_exchange *exchange, const char *request)
+{
+	const struct row_pin *pin = state_pin(exchange_state(exchange),
+	    exchange->node);
+	char key[IDENTITY_FINGERPRINT_BYTES];
+
+	read_key(request, key);
+	if (key[0] == '\0')
+		return REPLY_OK;
+	if (pin != NULL)
+		return strcmp(pin->key, key) == 0 ? REPLY_OK : REPLY_BUSY;
+	return pass_is_elsewhere(exchange, API_SCOPE_LEADER) ? REPLY_OK :
+	    REPLY_BUSY;
 }
 
 /* Renew a node's certificate. */
@@ -330,48 +280,25 @@ void
 resource_cluster_certificate(struct api_exchange *exchange)
 {
 	const struct row_node *node = asking_node(exchange);
-	struct certifying *certifying;
-	const struct row_pin *known;
-	const char *successor;
-	json_t *body;
+	json_t *body = node == NULL ? NULL : body_object(exchange);
+	const char *successor = json_get_string(body, "successor");
+	const char *request = successor != NULL ? successor :
+	    json_get_string(body, "request");
+	const char *router = json_get_string(body, "router");
+	enum reply reply = REPLY_MISSING_FIELD;
 
-	if (node == NULL)
-		return;
-	body = body_object(exchange);
 	if (body == NULL)
 		return;
-	successor = json_get_string(body, "successor");
-	certifying = calloc(1, sizeof(*certifying));
-	if (certifying == NULL || exchange_make_id(exchange) != 0 ||
-	    json_unpack(body, "{s:s}", successor != NULL ? "successor" :
-	    "request", &certifying->request) != 0) {
-		free(certifying);
-		json_decref(body);
-		exchange_refuse(exchange, REPLY_MISSING_FIELD, "request");
-		return;
-	}
-	certifying->exchange = exchange;
-	certifying->body = body;
-	certifying->router = json_get_string(body, "router");
-	read_key(certifying->request, certifying->key);
-	known = state_pin(resource_state(exchange), exchange->node);
 	if (successor != NULL)
-		certify(certifying, check_succession(certifying));
-	else if (certifying->key[0] == '\0' || (known != NULL &&
-	    strcmp(known->key, certifying->key) == 0))
-		certify(certifying, REPLY_OK);
-	else if (known != NULL && certifying->router != NULL)
-		/* The node has replaced its key, which is not pinned yet. */
-		certify(certifying, REPLY_BUSY);
-	else if (known != NULL && pass_is_elsewhere(exchange, API_SCOPE_LEADER))
-		ask_leader(certifying);
-	else if (known != NULL)
-		pin_key(certifying, node->number);
-	else if (!pass_is_elsewhere(exchange, API_SCOPE_LEADER))
-		/* The node's current key is still being pinned. */
-		certify(certifying, REPLY_BUSY);
+		reply = check_succession(exchange, request, router);
+	else if (request != NULL)
+		reply = check_renewal(exchange, request);
+	if (reply == REPLY_OK)
+		cluster_certify(exchange, node, request, router);
 	else
-		certify(certifying, REPLY_OK);
+		exchange_refuse(exchange, reply,
+		    request == NULL ? "request" : "");
+	json_decref(body);
 }
 
 /* Send the CA key to a Raft member, so that it survives the loss of a node. */

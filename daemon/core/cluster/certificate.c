@@ -218,7 +218,7 @@ build_request(struct cluster *cluster, bool replace)
 		    detail);
 		return NULL;
 	}
-	/* A member would pin a new key in "request" at once. */
+	/* A member signs only the pinned key in "request". */
 	return json_pack("{s:s, s:s*}", replace ? "successor" : "request", core,
 	    "router", router[0] != '\0' ? router : NULL);
 }

@@ -46,25 +46,3 @@ stop_node n4
 recertify n4 "$work/n1/state/cluster" 864000
 run_node n4
 await "n4 has a new certificate" is_good_for n4 2592000
-
-# Renewal also works for a droverd that requests a new key each time.
-key_of_n4() {
-	ask n2 nodes | jq -r '.nodes[] | select(.name == "n4") | .key'
-}
-is_known_anew() {
-	[ "$(key_of_n4)" != "$key" ]
-}
-await "the key of n4 is pinned" has n2 nodes \
-    '.nodes[] | select(.name == "n4") | .key != ""'
-key=$(key_of_n4)
-stop_node n4
-recertify n4 "$work/n1/state/cluster" 864000
-"$DROVER_BUILD/tests/cluster-guest" "$work/n4/state/cluster" n2 \
-    "$(address_of n2)" renew >"$work/guest.out" 2>"$work/guest.err" ||
-    fail "cannot get a certificate for another key: $(cat "$work"/guest.*)"
-is_good_for n4 2592000 ||
-    fail "the certificate was not installed: $(cat "$work"/guest.*)"
-await "the new key of n4 is pinned" is_known_anew
-: >"$work/n4.log"
-run_node n4
-await "n4 links with the new key" grep -q 'linked with n[23]' "$work/n4.log"

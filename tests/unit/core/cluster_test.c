@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <openssl/x509.h>
+
 #include "core/api/passed.h"
 #include "core/core.h"
 #include "core/provider/provider.h"
@@ -22,6 +24,7 @@
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 #include "tls/authority.h"
+#include "tls/pem.h"
 #include "tls/token.h"
 
 #define JOINER	"joiner"	/* joining node's directory */
@@ -364,6 +367,8 @@ static void
 a_node_renews_its_certificate_and_no_other(void)
 {
 	char request[PEM_BYTES], detail[TLS_DETAIL_BYTES], *text;
+	char key[IDENTITY_FINGERPRINT_BYTES];
+	X509_REQ *parsed;
 	struct tls_peer peer;
 	struct token token;
 	struct entry entry;
@@ -390,6 +395,17 @@ a_node_renews_its_certificate_and_no_other(void)
 	    state_node(core.shared.current, "n2")->number);
 	(void)entry_add_text(&entry, ARGUMENT_HASH, FORMER);
 	CU_ASSERT_EQUAL_FATAL(node_do(&node, &entry), REPLY_OK);
+	/* A renewal cannot replace the pinned key. */
+	CU_ASSERT_EQUAL(ask(&other, REQUEST_POST,
+	    "/api/v1/cluster/certificate", text), REPLY_BUSY);
+	CU_ASSERT_STRING_EQUAL(state_pin(core.shared.current, "n2")->key,
+	    FORMER);
+	CU_ASSERT_EQUAL_FATAL(pem_request(request, &parsed), 0);
+	identity_key(X509_REQ_get_X509_PUBKEY(parsed), key);
+	X509_REQ_free(parsed);
+	entry.request = "repin";
+	entry_replace_text(&entry, ARGUMENT_HASH, key);
+	CU_ASSERT_EQUAL_FATAL(node_do(&node, &entry), REPLY_OK);
 	CU_ASSERT_EQUAL(ask(&other, REQUEST_POST,
 	    "/api/v1/cluster/certificate", text), REPLY_OK);
 	CU_ASSERT_EQUAL(authority_install(node_file(&node, JOINER),
@@ -403,6 +419,8 @@ a_node_renews_its_certificate_and_no_other(void)
 	CU_ASSERT_EQUAL(ask(&other, REQUEST_POST,
 	    "/api/v1/cluster/certificate", "{\"request\":\"x\"}"),
 	    REPLY_BAD_FIELD);
+	CU_ASSERT_EQUAL(ask(&other, REQUEST_POST,
+	    "/api/v1/cluster/certificate", "{}"), REPLY_MISSING_FIELD);
 	/* n2 is not a Raft member. */
 	CU_ASSERT_EQUAL(ask(&other, REQUEST_GET, "/api/v1/cluster/authority",
 	    NULL), REPLY_ROLE);
