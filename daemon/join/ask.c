@@ -259,7 +259,7 @@ ask_who(const char *address, SSL_CTX *context, struct identity *member,
 char *
 question_write(const struct join_question *question)
 {
-	json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*}",
+	json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}",
 	    "name", question->name, "secret", question->secret,
 	    "request", question->request, "version", DROVER_VERSION,
 	    "address", question->address, "router", question->router);
@@ -302,7 +302,7 @@ parse_response(struct join_response *response, char detail[TLS_DETAIL_BYTES])
 			return -EEXIST;
 		return number < REPLY_SERVER ? -EACCES : -EAGAIN;
 	}
-	if (json_unpack(response->json, "{s:s, s:s, s?s}",
+	if (json_unpack(response->json, "{s:s, s:s, s:s}",
 	    "certificate", &response->stage.certificate,
 	    "authority", &response->stage.authority,
 	    "router", &response->stage.router) != 0 ||

@@ -32,7 +32,7 @@ struct stage_response {
 	const char	*certificate;
 	const char	*authority;
 	const char	*roster;	/* the member list, in JSON */
-	const char	*router;	/* its certificate, or NULL */
+	const char	*router;	/* the router's certificate */
 };
 
 /*
@@ -64,7 +64,7 @@ struct join_question {
 	const char	*secret;
 	const char	*request;	/* certificate request */
 	const char	*address;	/* advertised address, or "" */
-	const char	*router;	/* the router's request, or NULL */
+	const char	*router;	/* the router's request */
 };
 
 /* Encode a request.  The caller frees the result, which is NULL on failure. */

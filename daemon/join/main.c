@@ -177,8 +177,7 @@ static int
 request_admission(struct join *join, SSL_CTX *context)
 {
 	struct join_question question = { join->name, join->token.secret,
-		join->request, join->address,
-		join->router[0] != '\0' ? join->router : NULL };
+		join->request, join->address, join->router };
 	char *text = question_write(&question);
 	const char *refusal = "";
 	int error;

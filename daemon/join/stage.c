@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "cluster/link_frame.h"
 #include "join/join.h"
@@ -143,23 +142,6 @@ check_staged_identity(const char *stage, const char *name,
 	return -EKEYREJECTED;
 }
 
-/* An older cluster issues no certificate for the router. */
-static int
-install_router(const char *stage, const struct stage_response *response,
-    char detail[TLS_DETAIL_BYTES])
-{
-	char path[PATH_MAX + sizeof(ROUTER_KEY_NEW)];
-
-	if (response->router != NULL)
-		return authority_install_router(stage, response->router,
-		    response->authority, detail);
-	str_setf(path, sizeof(path), "%s/" ROUTER_KEY_NEW, stage);
-	(void)unlink(path);
-	str_setf(path, sizeof(path), "%s/" ROUTER_PEM, stage);
-	(void)unlink(path);
-	return 0;
-}
-
 int
 stage_commit(const char *directory, const char *name,
     const char *fingerprint, const struct stage_response *response,
@@ -170,7 +152,8 @@ stage_commit(const char *directory, const char *name,
 
 	str_setf(stage, sizeof(stage), "%s/" STAGE, directory);
 	str_setf(joining, sizeof(joining), "%s/" JOINING, directory);
-	error = install_router(stage, response, detail);
+	error = authority_install_router(stage, response->router,
+	    response->authority, detail);
 	if (error == 0)
 		error = authority_install(stage, response->certificate,
 		    response->authority, detail);

@@ -82,33 +82,11 @@ set_log_aside(const char *directory, const char *ending, char log[PATH_MAX])
 	return error;
 }
 
-/*
- * An older cluster issues no certificate for the router, and the previous one
- * must not remain.  Once "name" has left the stage, a missing router.pem may
- * instead have been installed before a crash.
- */
-static int
-remove_former_router_key(const char *directory)
-{
-	char path[PATH_MAX];
-
-	path_of(directory, JOINING "/name", path);
-	if (access(path, F_OK) != 0)
-		return errno == ENOENT ? 0 : -errno;
-	path_of(directory, JOINING "/router.pem", path);
-	if (access(path, F_OK) == 0)
-		return 0;
-	path_of(directory, "cluster/router.pem", path);
-	if (unlink(path) != 0)
-		return errno == ENOENT ? 0 : -errno;
-	return file_sync_name(path);
-}
-
 static int
 install_staged_files(const char *directory)
 {
 	char from[PATH_MAX], to[PATH_MAX];
-	int error = remove_former_router_key(directory);
+	int error = 0;
 	size_t i;
 
 	for (i = 0; error == 0 && i < ARRAY_SIZE(staged); i++) {

@@ -46,9 +46,10 @@ require(int condition, const char *what)
 
 static void
 certify(const char *request, const char *name, uint64_t number,
-    char certificate[PEM_BYTES])
+    bool is_router, char certificate[PEM_BYTES])
 {
-	struct identity identity = { .cluster = "prod", .number = number };
+	struct identity identity = { .cluster = "prod", .number = number,
+		.is_router = is_router };
 
 	snprintf(identity.node, sizeof(identity.node), "%s", name);
 	require(authority_sign(directory, request, &identity, LIFE_S,
@@ -65,7 +66,7 @@ make_cluster(void)
 	require(authority_make(directory, "prod", detail) == 0, "make");
 	require(authority_request(directory, request, detail) == 0,
 	    "request");
-	certify(request, "n1", 1, certificate);
+	certify(request, "n1", 1, false, certificate);
 	require(authority_install(directory, certificate, NULL,
 	    detail) == 0, "install");
 	context = tls_link_context(directory, detail);
@@ -111,13 +112,12 @@ static json_t *
 answer_to(const json_t *question, const char *how)
 {
 	const char *name, *secret, *request, *version, *address, *router;
-	char certificate[PEM_BYTES], authority[PEM_BYTES];
+	char certificate[PEM_BYTES], authority[PEM_BYTES], of_router[PEM_BYTES];
 
 	if (strcmp(how, "busy") == 0)
 		return json_pack("{s:{s:i, s:s, s:s, s:s}}", "reply",
 		    "number", 5002, "name", "NO_LEADER", "text",
 		    "the cluster currently has no leader", "detail", "");
-	/* Like an older cluster, issue no certificate for the router. */
 	require(json_unpack((json_t *)question,
 	    "{s:s, s:s, s:s, s:s, s:s, s:s!}",
 	    "name", &name, "secret", &secret, "request", &request,
@@ -127,13 +127,15 @@ answer_to(const json_t *question, const char *how)
 		return json_pack("{s:{s:i, s:s, s:s, s:s}}", "reply",
 		    "number", 2001, "name", "NO_INVITATION", "text",
 		    "no such invitation", "detail", name);
-	certify(request, name, NUMBER, certificate);
+	certify(request, name, NUMBER, false, certificate);
+	certify(router, name, NUMBER, true, of_router);
 	require(authority_certificate(directory, authority, detail) == 0,
 	    "authority");
 	return json_pack("{s:{s:i, s:s, s:s, s:s}, s:s, s:i, s:s, s:s,"
-	    " s:[{s:s, s:s}]}", "reply", "number", 1000, "name", "OK",
+	    " s:s, s:[{s:s, s:s}]}", "reply", "number", 1000, "name", "OK",
 	    "text", "done", "detail", "", "cluster", "prod", "number",
 	    NUMBER, "authority", authority, "certificate", certificate,
+	    "router", of_router,
 	    "members", "name", "n1", "address", "127.0.0.1:1");
 }
 

@@ -11,7 +11,7 @@
     "{\"reply\":{\"number\":" #number ",\"name\":\"X\","		\
     "\"text\":\"no\\nway\",\"detail\":\"n4\"}"
 #define REST								\
-    ",\"certificate\":\"c\",\"authority\":\"a\","			\
+    ",\"certificate\":\"c\",\"authority\":\"a\",\"router\":\"r\","	\
     "\"members\":[{\"name\":\"n1\",\"address\":\"192.0.2.7:7420\"}]}"
 
 static char detail[TLS_DETAIL_BYTES];
@@ -25,6 +25,7 @@ an_admission_is_read(void)
 	    0);
 	CU_ASSERT_STRING_EQUAL(answer.stage.certificate, "c");
 	CU_ASSERT_STRING_EQUAL(answer.stage.authority, "a");
+	CU_ASSERT_STRING_EQUAL(answer.stage.router, "r");
 	CU_ASSERT_STRING_EQUAL(answer.stage.roster, "{\"members\":"
 	    "[{\"name\":\"n1\",\"address\":\"192.0.2.7:7420\"}]}");
 	answer_free(&answer);
@@ -57,7 +58,9 @@ incomplete_response_rejected(void)
 		"{\"reply\":1000}", REPLY(1000) ",\"certificate\":\"c\"}",
 		REPLY(1000) ",\"certificate\":1" REST,
 		REPLY(1000) ",\"certificate\":\"c\",\"authority\":\"a\","
-		    "\"members\":[]}" };
+		    "\"members\":[{}]}",
+		REPLY(1000) ",\"certificate\":\"c\",\"authority\":\"a\","
+		    "\"router\":\"r\",\"members\":[]}" };
 	struct join_response answer;
 	size_t i;
 

@@ -19,10 +19,11 @@
 #include "join/settle.h"
 
 static const struct identity n4 = { "prod", "n4", 17, "", "", false };
+static const struct identity n4_router = { "prod", "n4", 17, "", "", true };
 
 static char root[SCRATCH_BYTES], state[SCRATCH_BYTES + 8];
 static char member[SCRATCH_BYTES + 8], detail[TLS_DETAIL_BYTES];
-static char certificate[PEM_BYTES], authority[PEM_BYTES];
+static char certificate[PEM_BYTES], authority[PEM_BYTES], router[PEM_BYTES];
 static char fingerprint[IDENTITY_FINGERPRINT_BYTES];
 
 /* Create the files of a standalone node.  Each contains its own name. */
@@ -56,6 +57,9 @@ scene_open(void)
 	    detail), 0);
 	CU_ASSERT_EQUAL_FATAL(authority_sign(member, request, &n4,
 	    NODES_LIFE_S, certificate, detail), 0);
+	CU_ASSERT_EQUAL_FATAL(stage_request_router(state, request, detail), 0);
+	CU_ASSERT_EQUAL_FATAL(authority_sign(member, request, &n4_router,
+	    NODES_LIFE_S, router, detail), 0);
 	CU_ASSERT_EQUAL(authority_certificate(member, authority, detail), 0);
 }
 
@@ -63,7 +67,7 @@ static int
 commit(const char *name)
 {
 	const struct stage_response answer = { certificate, authority,
-		"{\"members\":[]}", NULL };
+		"{\"members\":[]}", router };
 	struct identity node;
 
 	return stage_commit(state, name, fingerprint, &answer, &node,
@@ -139,8 +143,8 @@ is_in_the_cluster(void)
 	CU_ASSERT_FALSE(is_there("cluster/log.incomplete"));
 	CU_ASSERT_FALSE(is_there("cluster/receivers.json"));
 	CU_ASSERT_FALSE(is_there("cluster/joining"));
-	/* This cluster has issued no certificate for the router. */
-	CU_ASSERT_FALSE(is_there("cluster/router.pem"));
+	/* The router has a new key of its own. */
+	CU_ASSERT_STRING_NOT_EQUAL(node.identity.router_key, "");
 	CU_ASSERT_TRUE(holds("effector.rewind", "0"));
 	/* Files that belong to the machine stay in place. */
 	CU_ASSERT_TRUE(holds("config.confirmed", "config.confirmed"));
