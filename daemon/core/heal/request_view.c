@@ -249,7 +249,7 @@ request_view_fill(const struct healer *healer,
 	if (has_blocker(&traffic)) {
 		str_clip(input->traffic.blocker, sizeof(input->traffic.blocker),
 		    traffic.oldest->id);
-		input->traffic.overloaded = row->tokens > 0;
+		input->traffic.is_generating = row->tokens > 0;
 		return;
 	}
 	if (traffic.errors > 0 || is_explained(&input->diagnosis))

@@ -75,10 +75,9 @@ struct planner_backend {
 struct planner_traffic {
 	/* The ID of a long request that keeps the others waiting, or "". */
 	char	blocker[64];
-	/*
-	 * The backend works, and only has more requests than it can serve.
-	 * With a blocker, this means that it is still generating.
-	 */
+	/* There is a blocker, and the backend is still producing tokens. */
+	bool	is_generating;
+	/* There is no blocker, only more requests than the backend serves. */
 	bool	overloaded;
 	/* The routers send the backend one request at a time. */
 	bool	is_serial;

@@ -218,7 +218,8 @@ snapshot_write(const struct planner_input *asked)
 	    "keeps_models", asked->keeps_models,
 	    "is_mass_crash", asked->is_mass_crash,
 	    "traffic", "blocker", json_string(asked->traffic.blocker),
-	    "overloaded", asked->traffic.overloaded,
+	    "overloaded", asked->traffic.overloaded ||
+	    asked->traffic.is_generating,
 	    "is_serial", asked->traffic.is_serial,
 	    "bars", bars_write(asked),
 	    "rows", rows_write(asked));
@@ -355,7 +356,13 @@ cause_read(struct planner_input *asked, const json_t *value)
 	    json_get_text(found, "restores"));
 	str_clip(asked->traffic.blocker, sizeof(asked->traffic.blocker),
 	    json_get_text(traffic, "blocker"));
-	asked->traffic.overloaded = json_get_flag(traffic, "overloaded");
+	/* The stored format has one flag, since the two exclude each other. */
+	if (asked->traffic.blocker[0] != '\0')
+		asked->traffic.is_generating = json_get_flag(traffic,
+		    "overloaded");
+	else
+		asked->traffic.overloaded = json_get_flag(traffic,
+		    "overloaded");
 	asked->traffic.is_serial = json_get_flag(traffic, "is_serial");
 	asked->retry = json_get_integer(value, "retry");
 	asked->keeps_models = json_get_flag(value, "keeps_models");

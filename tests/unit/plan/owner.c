@@ -186,7 +186,42 @@ a_held_model_needs_a_restart(void)
 	}
 }
 
+static void
+a_snapshot_distinguishes_a_blocker_from_overload(void)
+{
+	struct cluster_state *shared = state_of_level(FEATURE_NEWEST);
+	const struct row_fault fault = { .id = 1, .target = "n1/a",
+		.class = FAULT_REQUESTS_FAILING, .node = "n1" };
+	struct planner_input asked = { .state = shared, .fault = &fault,
+		.seed = "s", .store = "",
+		.policy = { .name = "p", .allow = "" } };
+	const struct planner_traffic cases[] = {
+		{ .blocker = "r1", .is_generating = true },
+		{ .blocker = "r1" }, { .overloaded = true }, { .blocker = "" },
+	};
+	const struct planner_traffic *read;
+	struct snapshot *snapshot;
+	json_t *kept;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		asked.traffic = cases[i];
+		kept = snapshot_write(&asked);
+		/* Every release stores either fact in this member. */
+		CU_ASSERT_EQUAL(json_is_true(json_object_get(json_object_get(
+		    kept, "traffic"), "overloaded")), i % 2 == 0);
+		CU_ASSERT_EQUAL_FATAL(snapshot_read(&snapshot, kept), 0);
+		read = &snapshot_case(snapshot)->traffic;
+		CU_ASSERT_EQUAL(read->is_generating, cases[i].is_generating);
+		CU_ASSERT_EQUAL(read->overloaded, cases[i].overloaded);
+		snapshot_free(snapshot);
+		json_decref(kept);
+	}
+	state_drop(shared);
+}
+
 static const struct suite_test tests[] = {
+	{ "a snapshot distinguishes a blocker from overload",
+	    a_snapshot_distinguishes_a_blocker_from_overload },
 	{ "a failed owner is not watched", a_failed_owner_is_not_watched },
 	{ "the plan depends on the owner", plan_depends_on_owner },
 	{ "the node checks the owner again", node_checks_owner_again },

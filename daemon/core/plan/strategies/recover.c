@@ -50,7 +50,7 @@ is_blocked(const struct planner_input *asked)
 static bool
 only_cancels(const struct planner_input *asked)
 {
-	return is_blocked(asked) && asked->traffic.overloaded &&
+	return is_blocked(asked) && asked->traffic.is_generating &&
 	    asked->fault->class == FAULT_REQUESTS_FAILING;
 }
 
@@ -94,8 +94,7 @@ check_recover(const struct planner_input *asked)
 	if (asked->backend.state == DROVER_BACKEND_STATE_LOADING &&
 	    asked->now_ms - fault->since_ms < PLANNER_LOAD_MS)
 		return "the backend is loading its model";
-	if (fault->class == FAULT_REQUESTS_FAILING &&
-	    asked->traffic.overloaded && !is_blocked(asked))
+	if (fault->class == FAULT_REQUESTS_FAILING && asked->traffic.overloaded)
 		return "the backend is overloaded, and a restart adds no "
 		    "capacity";
 	if ((precondition_needs_proof(fault->class) ||
