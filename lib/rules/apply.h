@@ -107,5 +107,12 @@ void	changes_free(struct changes *changes);
 int64_t	rules_level(const struct entry *entry);
 /* Return true for a setting without effect that an earlier version stored. */
 bool	rules_setting_is_obsolete(const struct row_setting *setting);
+/*
+ * Return the settings for config_override() in revision order, with one spare
+ * element, or NULL if out of memory.  The caller frees the array, which points
+ * into the state.  A NULL state has no settings.
+ */
+struct config_setting *rules_list_settings(const struct cluster_state *state,
+	    size_t *count);
 
 #endif

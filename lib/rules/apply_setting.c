@@ -1,5 +1,8 @@
 /* Rules for cluster-wide settings, the feature level and audit-only entries. */
 
+#include <stdlib.h>
+
+#include "config/config.h"
 #include "lib/str.h"
 #include "lib/words.h"
 #include "rules/applying.h"
@@ -82,6 +85,43 @@ rules_setting_is_obsolete(const struct row_setting *setting)
 	};
 
 	return WORDS_HAVE(names, setting->name);
+}
+
+static int
+compare_revisions(const void *left, const void *right)
+{
+	const struct row_setting *a = *(const struct row_setting *const *)left;
+	const struct row_setting *b = *(const struct row_setting *const *)right;
+
+	return (a->revision > b->revision) - (a->revision < b->revision);
+}
+
+struct config_setting *
+rules_list_settings(const struct cluster_state *state, size_t *count)
+{
+	size_t rows = state == NULL ? 0 : state_count(state,
+	    ROW_TABLE_SETTING), i;
+	const struct row_setting **ordered = calloc(rows + 1, sizeof(*ordered));
+	struct config_setting *settings = calloc(rows + 1, sizeof(*settings));
+
+	*count = 0;
+	if (ordered == NULL || settings == NULL) {
+		free(settings);
+		settings = NULL;
+		goto out;
+	}
+	for (i = 0; i < rows; i++)
+		ordered[i] = state_at(state, ROW_TABLE_SETTING, i);
+	qsort(ordered, rows, sizeof(*ordered), compare_revisions);
+	for (i = 0; i < rows; i++)
+		if (!rules_setting_is_obsolete(ordered[i]))
+			settings[(*count)++] = (struct config_setting){
+			    .path = ordered[i]->name,
+			    .value = ordered[i]->value,
+			    .who = ordered[i]->who };
+out:
+	free(ordered);
+	return settings;
 }
 
 /* Delete the obsolete settings, and record their values in the audit log. */

@@ -66,47 +66,6 @@ reload_load_copy(const char *path, const char *directory, const char *copy,
 	return error;
 }
 
-static int
-compare_revisions(const void *left, const void *right)
-{
-	const struct row_setting *a = *(const struct row_setting *const *)left;
-	const struct row_setting *b = *(const struct row_setting *const *)right;
-
-	return (a->revision > b->revision) - (a->revision < b->revision);
-}
-
-/*
- * Return the cluster settings in revision order, in an array with one spare
- * element.  The caller frees it.  Returns NULL if out of memory.
- */
-static struct config_setting *
-collect_settings(const struct cluster_state *state, size_t *count)
-{
-	size_t rows = state == NULL ? 0 : state_count(state,
-	    ROW_TABLE_SETTING), i;
-	const struct row_setting **ordered = calloc(rows + 1, sizeof(*ordered));
-	struct config_setting *settings = calloc(rows + 1, sizeof(*settings));
-
-	*count = 0;
-	if (ordered == NULL || settings == NULL) {
-		free(settings);
-		settings = NULL;
-		goto out;
-	}
-	for (i = 0; i < rows; i++)
-		ordered[i] = state_at(state, ROW_TABLE_SETTING, i);
-	qsort(ordered, rows, sizeof(*ordered), compare_revisions);
-	for (i = 0; i < rows; i++)
-		if (!rules_setting_is_obsolete(ordered[i]))
-			settings[(*count)++] = (struct config_setting){
-			    .path = ordered[i]->name,
-			    .value = ordered[i]->value,
-			    .who = ordered[i]->who };
-out:
-	free(ordered);
-	return settings;
-}
-
 /* Return the shared state, or NULL if it is not available yet. */
 static const struct cluster_state *
 reload_model(const struct reload *reload)
@@ -131,7 +90,7 @@ reload_make(const struct reload *reload, const struct reload_text *text,
 
 	if (error != 0)
 		return error;
-	settings = collect_settings(reload_model(reload), &count);
+	settings = rules_list_settings(reload_model(reload), &count);
 	error = settings == NULL ? -ENOMEM :
 	    config_override(*config, settings, count, errors);
 	free(settings);
@@ -153,7 +112,7 @@ reload_judge(const struct reload *reload, const char *name,
 	size_t count, i;
 
 	str_fmt(detail, size, "out of memory");
-	settings = collect_settings(reload_model(reload), &count);
+	settings = rules_list_settings(reload_model(reload), &count);
 	if (settings == NULL || config_load_text(&config,
 	    reload_text_name(&reload->taken), reload->taken.text,
 	    reload->taken.length, &errors) != 0)
