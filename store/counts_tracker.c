@@ -287,7 +287,7 @@ estimate_row(struct counts_tracker *tracker, const struct drover_queue_row *row)
 	    tracker->now_ms, values);
 }
 
-/* Releases before 0.10.0 neither publish counts nor pass them on. */
+/* The flight logs of releases before 0.10.0 have rates, but no counts. */
 static void
 track_older_routers(struct counts_tracker *tracker,
     const struct flight_image *image)

@@ -50,9 +50,6 @@ fetch_preview(struct session *session, const struct ctl_options *options,
 	}
 	status = act_ask(session, options, &request, preview);
 	free(text);
-	if (refusal_number(*preview) == NUMBER_NO_METHOD)
-		fputs("droverctl: this node or the leader runs an older "
-		    "version; name one plan at a time\n", stderr);
 	if (status == 0 && refusal_number(*preview) != NUMBER_PREVIEW) {
 		fputs("droverctl: the response is not a preview\n", stderr);
 		status = CTL_EXIT_PROTOCOL;

@@ -290,11 +290,8 @@ explain_response(const struct graph_curve *curve, json_int_t reply,
 		if (json_is_string(node) &&
 		    strcmp(json_string_value(node), curve->node) == 0)
 			return UNREACHABLE;
-	if (reply == REPLY_OK || reply == REPLY_NO_MOMENT ||
-	    reply == REPLY_NO_NODE)
-		return NULL;
-	return reply == REPLY_NO_RESOURCE ? "runs an older release" :
-	    UNREACHABLE;
+	return reply == REPLY_OK || reply == REPLY_NO_MOMENT ||
+	    reply == REPLY_NO_NODE ? NULL : UNREACHABLE;
 }
 
 static void

@@ -153,8 +153,6 @@ explain_usage(const json_t *body, char notice[GRAPH_SPEC_BYTES])
 	if (curves == NULL)
 		str_fmt(text, sizeof(text), "cannot get the usage counters: "
 		    "%s", CLIP(reply == NULL ? "no response from droverd" :
-		    strcmp(json_get_text(reply, "name"), "NO_RESOURCE") == 0 ?
-		    "the node that has them runs an older release" :
 		    json_get_text(reply, "text"), 160));
 	else if (first != NULL)
 		str_fmt(text, sizeof(text), "incomplete: %s %s%s",

@@ -239,7 +239,7 @@ find_metric_in_text(const char *text, bool backend)
 	char word[32];
 	size_t length;
 
-	/* Older nodes give only names, without descriptions or brackets. */
+	/* Older stored texts have only names, and no brackets. */
 	if (strchr(text, '[') != NULL)
 		text = strchr(text, '[');
 	while (metric == NULL && *text != '\0') {

@@ -325,7 +325,7 @@ add_queue(struct model_summary *served, const struct drover_queue_row *row,
 	served->errors = metric_plus(served->errors, row->error_rate);
 	if (rate == NULL)
 		return;
-	/* The routers of older releases publish only counters. */
+	/* In older flight logs, the routers have only counters. */
 	if (isnan(row->errors)) {
 		served->requests = metric_plus(served->requests,
 		    rate->per_s[0]);

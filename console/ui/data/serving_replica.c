@@ -277,7 +277,7 @@ serving_replica_use(const struct ui_data *data,
 	if (serving_is_away(serving, replica->node))
 		return use;
 	/*
-	 * Older nodes and hosts without droverd have only the router's rows.
+	 * Hosts without droverd and older flight logs have only router rows.
 	 * No speed is recorded at all until the first response has ended.
 	 */
 	if (past != NULL && past->speed > 0)

@@ -145,7 +145,7 @@ upgrade_rows(struct ui_data *data)
 
 /*
  * Discard the last measurements and states of the nodes that are down, and
- * their unfinished requests.  Older daemons and their flight logs keep them.
+ * their unfinished requests.  Older flight logs keep them.
  */
 static void
 clear_down_rows(struct ui_data *data)

@@ -144,7 +144,7 @@ loop_load_requests(struct loop *loop, bool wait)
 	}
 }
 
-/* Returns false for a failure, such as the refusal of an older droverd. */
+/* Returns false if droverd did not provide the requests. */
 static bool
 add_response(struct request_list *list, const struct async_response *response,
     const char **gap)

@@ -63,7 +63,7 @@ describe_holders(const struct drover_device_row *gpu,
 	if (holders->total > holders->count)
 		str_add(text, TEXT_BYTES, " and %d more",
 		    holders->total - holders->count);
-	/* Older nodes report their processes only as a text. */
+	/* Older flight logs have the processes only as a text. */
 	if (holders->count == 0)
 		str_clip(text, TEXT_BYTES, gpu->processes[0] != '\0' ?
 		    gpu->processes : "no processes are known");

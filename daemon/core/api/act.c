@@ -24,8 +24,8 @@ static const struct {
 	/* Refuse unknown names here instead of in the state machine. */
 	bool		must;
 	/*
-	 * Refuse unknown names only if the client asks for that, because older
-	 * clients may place holds on objects that do not exist yet.
+	 * Refuse unknown names only if the client asks for that, because a
+	 * hold may be placed on an object that does not exist yet.
 	 */
 	bool		asked;
 } kinds[] = {
@@ -362,7 +362,7 @@ check_setting(struct api_action *action, char detail[REFUSAL_DETAIL_BYTES])
 {
 	const struct api_provider *provider = &action->exchange->api->provider;
 
-	/* Use the canonical form of the value, which older nodes can parse. */
+	/* Store the canonical form, so that equal values compare equal. */
 	if (config_normal(action->exchange->match.name,
 	    entry_text(&action->entry,
 	    ARGUMENT_VALUE), action->value, sizeof(action->value)))

@@ -261,8 +261,6 @@ on_response(void *context, enum reply reply, const void *bytes, size_t length)
 		response.reply = 0;
 	if (response.reply == REPLY_OK || response.reply == REPLY_NO_MOMENT)
 		state = GATHER_ANSWERED;
-	else if (response.reply == REPLY_NO_RESOURCE)
-		state = GATHER_OUTDATED;
 	if (state == GATHER_ANSWERED &&
 	    str_has_prefix(response.type, "application/json"))
 		source->body = json_loadb(response.body, response.body_bytes, 0,

@@ -32,7 +32,6 @@ enum gather_state {
 	GATHER_IDLE,
 	GATHER_PENDING,
 	GATHER_ANSWERED,	/* with OK or NO_MOMENT */
-	GATHER_OUTDATED,	/* the node runs an older release */
 	GATHER_UNREACHABLE
 };
 

@@ -26,7 +26,7 @@ struct merging {
 	bool				 shared;
 	/* A source that should have the series has not responded. */
 	bool				 missing;
-	/* No other member has responded, and one of them is older. */
+	/* No other member has responded, and one of them joined earlier. */
 	bool				 alone;
 	/* The source of each column, or -1. */
 	int				 chosen[HISTORY_COLUMNS_MAX];

@@ -194,7 +194,6 @@ describe_source(const struct gather_source *source)
 
 	if (source->state != GATHER_ANSWERED)
 		return json_pack("{s:s, s:s}", "node", source->node, "problem",
-		    source->state == GATHER_OUTDATED ? "runs an older release" :
 		    "cannot be reached");
 	return json_pack("{s:s, s:o, s:I}", "node", source->node, START,
 	    time_or_null(json_get_integer(source->body, START)), "flight_bytes",

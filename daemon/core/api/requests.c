@@ -248,7 +248,7 @@ list_missing(const struct gather *gather)
 		if (source->state != GATHER_ANSWERED)
 			add_missing(missing, source->node, source->local ?
 			    "is too busy to read its requests" :
-			    "is unreachable or runs an older version");
+			    "is unreachable");
 		else if (get_reason(source)[0] != '\0')
 			add_missing(missing, source->node, get_reason(source));
 	if (!search->has_all_nodes)

@@ -17,20 +17,16 @@
 #include "shm/finding_table.h"
 
 /*
- * Return true if a completed step proves that the backend generates.  On nodes
- * that report their restart method, the effector ends such a step only after
- * it has seen a token.  A step that timed out was only probed, which proves
- * less.
+ * Return true if a completed step proves that the backend generates.  The
+ * effector ends such a step only after it has seen a token.  A step that timed
+ * out was only probed, which proves less.
  */
 static bool
-is_proven(const struct service_backend *backend,
-    const struct cluster_state *state, const struct row_plan *plan)
+is_proven(const struct cluster_state *state, const struct row_plan *plan)
 {
 	const struct row_step *step;
 	int64_t n;
 
-	if (backend->row->repair == DROVER_REPAIR_UNKNOWN)
-		return false;
 	for (n = 0; (step = state_step(state, plan->id, n)) != NULL; n++)
 		if ((step->operation == OPERATION_BACKEND_RESTART ||
 		    step->operation == OPERATION_SETTINGS_RESTORE ||
@@ -207,7 +203,7 @@ has_worked(const struct service_backend *backend,
 	return (row->repair == DROVER_REPAIR_UNIT ||
 	    row->repair == DROVER_REPAIR_CONTAINER ||
 	    row->repair == DROVER_REPAIR_COMMAND) &&
-	    is_proven(backend, state, plan);
+	    is_proven(state, plan);
 }
 
 static struct verify_outage
@@ -287,7 +283,7 @@ healer_get_verify_facts(const struct healer *healer,
 	facts->reported = has_served(healer, backend, plan, acted_ago_ms);
 	if (hooks->amend_facts != NULL)
 		hooks->amend_facts(healer, plan, backend->row, facts);
-	tested = facts->reported || is_proven(backend, state, plan);
+	tested = facts->reported || is_proven(state, plan);
 	untestable = !tested && is_untestable(backend, acted_ago_ms);
 	facts->canaries = !restart_is_incomplete(healer, plan) &&
 	    (tested || untestable || only_waits);

@@ -129,8 +129,8 @@ void	tuner_sample_models(const struct tuner *tuner,
 double	tuner_get_gpu_share(const struct tuner *tuner,
 	    const struct drover_model_row *replica);
 /*
- * Return the failures of a route that its backend caused, or their total if an
- * older node does not say.  Returns NaN if the count is unknown at present.
+ * Return the failures of a route that its backend caused, or their total if its
+ * node does not say.  Returns NaN if the count is unknown at present.
  */
 double	tuner_count_failures(const struct tuner *tuner,
 	    const struct drover_route_row *route, bool is_loaded);

@@ -128,7 +128,7 @@ void	gaps_clear(enum drover_core_table table, void *row, bool all);
 void	gaps_silence(enum drover_core_table table, void *row, bool down);
 /*
  * Replace a zero that omits unknown tokens by NaN.  The nodes' reports keep the
- * zero, because the recorders of older members skip a row that contains NaN.
+ * zero, because a recorder of RELEASE_PREVIOUS skips a row that contains NaN.
  */
 void	gaps_mask_tokens(struct drover_traffic_row *row);
 /*

@@ -68,7 +68,7 @@ row_of_drain(struct drover_node_row *row, const struct shared *shared)
 
 	if (node == NULL)
 		return;
-	/* Routers of all versions identify each other by this column. */
+	/* Routers identify each other by this column. */
 	if (pin == NULL)
 		pin = state_pin(state, row->name);
 	row->role = (uint8_t)node->member;

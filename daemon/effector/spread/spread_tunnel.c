@@ -275,8 +275,6 @@ read_answer(struct path *member, const char *bytes, size_t count)
 	if (body == NULL)
 		return;
 	member->open = strncmp(member->response, agreed, strlen(agreed)) == 0;
-	if (strncmp(member->response, "HTTP/1.1 404 ", 13) == 0)
-		lose(member, "its droverd is too old for this");
 	why = strstr(body, error);
 	end = why == NULL ? NULL : strchr(why + strlen(error), '"');
 	if (end != NULL) {

@@ -22,8 +22,8 @@ struct key_owners {
 };
 
 /*
- * List the possible owners.  There are none for a single router, while an older
- * router is running, or on the minority side of a partition.
+ * List the possible owners.  There are none for a single router, or on the
+ * minority side of a partition.
  */
 void	key_owner_list(struct key_owners *owners,
 	    const struct drover_node_row *nodes, size_t count);

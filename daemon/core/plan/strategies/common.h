@@ -10,8 +10,7 @@ bool	strategy_has_fixed_models(const struct planner_input *asked);
 const char *strategy_check_backend(const struct planner_input *asked);
 /*
  * Return why the backend's models cannot be unloaded, or NULL if they can.
- * "stuck" means that a hung runner may have to be killed, which older effectors
- * cannot do.
+ * "stuck" means that a hung runner may have to be killed.
  */
 const char *strategy_check_unload(const struct planner_input *asked,
     bool stuck);
