@@ -15,8 +15,6 @@
 #define DAY_S	86400
 /* A graph that ended this recently was meant to end now. */
 #define DELAY_S	10
-#define MEAN(sum, count)						\
-	"CAST(round(1.0 * " sum " / (" count ")) AS INTEGER)"
 
 /* A sum of 0 tokens is unknown if the tokens of some requests are missing. */
 static const char sums[] =
@@ -128,9 +126,9 @@ usage_report_rows(struct usage_db *db, const struct usage_range *range,
 	str_setf(time, sizeof(time), "%s * %d, 'unixepoch'", table->period,
 	    table->seconds);
 	(void)usage_sql_run(db, &text, "SELECT CASE WHEN count(*) <= %d THEN "
-	    "json_group_array(json_object(%s%s, "
-	    "'ttft_ms', " MEAN("ttft_sum_ms", "completed - untimed") ", "
-	    "'duration_ms', " MEAN("duration_sum_ms", "completed") ", "
+	    "json_group_array(json_object(%s%s, 'ttft_ms', ttft_sum_ms / "
+	    "(completed - untimed), "
+	    "'duration_ms', duration_sum_ms / completed, "
 	    "'estimated_wh', nullif(%s, 0) / 3.6e6, "
 	    "'estimated_cost', nullif(%s * %.15e, 0) / 3.6e9)) "
 	    "END FROM (SELECT %s%s FROM (SELECT "

@@ -11,7 +11,7 @@ target_compile_definitions(test-store-typed PRIVATE
 drover_unit_test(store-killed SOURCES killed.c LIBS store-place)
 drover_unit_test(store-requests SOURCES requests.c LIBS drover-store)
 drover_unit_test(store-usage SOURCES usage.c LIBS drover-store)
-drover_unit_test(store-usage-means SOURCES usage_means.c LIBS drover-store)
+drover_unit_test(store-usage-energy SOURCES usage_energy.c LIBS drover-store)
 drover_unit_test(store-usage-repair SOURCES usage_repair.c LIBS drover-store)
 
 add_library(store-moments STATIC moments.c)
