@@ -69,12 +69,11 @@ static const struct segment_table core_tables[] = {
 };
 
 #define MORE_MODELS(number)						\
-	[DROVER_TABLE_ALIAS + (number) - 1] = DESCRIBE("model_" #number, \
-	    "continuation of the model table", model, MODEL_ROWS)
+	DESCRIBE("model_" #number, "continuation of the model table",	\
+	    model, MODEL_ROWS)
 static const struct segment_table wide_tables[] = {
 #define TABLE(name, NAME, rows_max, help)				\
-	[SEGMENT_WIDE_INDEX((int)DROVER_TABLE_##NAME)] =		\
-	    DESCRIBE(#name, help, name, rows_max),
+	DESCRIBE(#name, help, name, rows_max),
 #include <drover/tables/tables.def>
 #undef TABLE
 	MORE_MODELS(2), MORE_MODELS(3), MORE_MODELS(4), MORE_MODELS(5),

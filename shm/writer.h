@@ -75,15 +75,10 @@ extern const struct segment_schema segment_core_schema;
 /*
  * The core schema with continuation tables for models, which are needed because
  * a table has at most SEGMENT_LEAVES_MAX leaves; see drover_table_more().
- *
- * The continuation tables follow the alias table, and precede the tables that
- * were added later.  ABI 1.0 readers therefore still find all that they knew
- * in the first root block.
+ * They follow all other tables.
  */
 #define SEGMENT_MODEL_TABLES	8
 #define SEGMENT_WIDE_TABLES	(DROVER_TABLES + SEGMENT_MODEL_TABLES - 1)
-#define SEGMENT_WIDE_INDEX(table)					\
-	((table) + ((table) > DROVER_TABLE_ALIAS) * (SEGMENT_MODEL_TABLES - 1))
 extern const struct segment_schema segment_wide_schema;
 
 /* Return how many tables of the wide schema a core table can span. */
@@ -97,8 +92,7 @@ segment_tables_of(uint32_t table)
 static inline uint32_t
 segment_table_part(uint32_t table, uint32_t part)
 {
-	return part == 0 ? SEGMENT_WIDE_INDEX(table) :
-	    DROVER_TABLE_ALIAS + part;
+	return part == 0 ? table : DROVER_TABLES - 1 + part;
 }
 
 /* Return a pool size that holds rows[i] rows of each table i, with headroom. */

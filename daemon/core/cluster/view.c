@@ -453,8 +453,8 @@ static void
 adjust_own_offload(const struct cluster *cluster,
     struct drover_offload_row *row)
 {
-	const struct flight_table *table = &cluster->views.member_view.rows
-	    .tables[segment_table_part(DROVER_TABLE_OFFLOAD, 0)];
+	const struct flight_table *table =
+	    &cluster->views.member_view.rows.tables[DROVER_TABLE_OFFLOAD];
 	const struct drover_offload_row *shown;
 
 	mark_intended(cluster, row);

@@ -157,8 +157,7 @@ released_tables_stay_in_first_root(void)
 	mark_all_tables();
 	head = segment_schema_of(segment, &length);
 	CU_ASSERT_EQUAL(head->tables, RELEASED_TABLES);
-	CU_ASSERT_EQUAL(drover_table_find(segment, "model_6"), 30);
-	CU_ASSERT_EQUAL(drover_table_find(segment, "model_8"), 32);
+	CU_ASSERT_EQUAL(drover_table_find(segment, "model_2"), DROVER_TABLES);
 	CU_ASSERT_FATAL(drover_segment_image(segment, bytes,
 	    sizeof(bytes)) > 0);
 	check_image(bytes, sizeof(bytes), TABLES);
