@@ -32,7 +32,7 @@ check_header(const struct segment_header *header, size_t size)
 	if (memcmp(header->magic, SEGMENT_MAGIC, sizeof(header->magic)) != 0)
 		return -EBADMSG;
 	if (header->byte_order != SEGMENT_BYTE_ORDER ||
-	    header->abi_major != DROVER_SEGMENT_ABI_MAJOR)
+	    segment_leaf_units(header) == 0)
 		return -EPROTONOSUPPORT;
 	if (header->header_bytes < sizeof(*header) ||
 	    header->unit_bytes != SEGMENT_UNIT_BYTES ||
@@ -41,7 +41,7 @@ check_header(const struct segment_header *header, size_t size)
 	if (header->ring_slots == 0 ||
 	    (header->ring_slots & (header->ring_slots - 1)) != 0 ||
 	    header->pool_units > SEGMENT_UNITS_MAX ||
-	    header->pool_units < SEGMENT_LEAF_UNITS ||
+	    header->pool_units < segment_leaf_units(header) ||
 	    header->small_units > header->pool_units)
 		return -EBADMSG;
 	if (!area_is_valid(header,
@@ -56,17 +56,16 @@ check_header(const struct segment_header *header, size_t size)
 
 static int
 copy_table(const struct segment_schema_table *stored, uint32_t columns,
-    struct reader_table *table)
+    uint32_t leaf_bytes, struct reader_table *table)
 {
 	table->row_bytes = stored->row_bytes;
 	table->rows_max = stored->rows_max;
 	table->first_column = stored->first_column;
 	table->columns = stored->columns;
 	if (table->row_bytes < sizeof(struct drover_row_header) ||
-	    table->row_bytes > DROVER_ROW_BYTES_MAX ||
-	    table->row_bytes % 8 != 0)
+	    table->row_bytes > leaf_bytes || table->row_bytes % 8 != 0)
 		return -EBADMSG;
-	table->rows_per_leaf = SEGMENT_LEAF_BYTES / table->row_bytes;
+	table->rows_per_leaf = leaf_bytes / table->row_bytes;
 	if (table->rows_max >
 	    SEGMENT_LEAVES_MAX * table->rows_per_leaf ||
 	    table->first_column > columns ||
@@ -109,6 +108,7 @@ set_pointers(struct drover_segment *segment,
 	segment->pool = bytes + header->pool_offset;
 	segment->pool_units = header->pool_units;
 	segment->small_units = header->small_units;
+	segment->leaf_units = segment_leaf_units(header);
 	segment->ring = (const void *)(bytes + header->ring_offset);
 	segment->ring_slots = header->ring_slots;
 	segment->schema = bytes + header->schema_offset;
@@ -130,6 +130,7 @@ read_schema(struct drover_segment *segment,
 	for (i = 0; error == 0 && i < map->table_count; i++) {
 		segment->schema_tables[i] = map->tables[i];
 		error = copy_table(map->tables[i], map->head.columns,
+		    segment->leaf_units * SEGMENT_UNIT_BYTES,
 		    &segment->tables[i]);
 	}
 	if (error != 0)

@@ -101,7 +101,7 @@ fill_header(const struct building *building)
 	header->writer_started_ns = parts->writer_started_ns;
 	header->schema_offset = SEGMENT_PAGE_BYTES;
 	header->schema_bytes = parts->schema_bytes;
-	header->text_offset = header->ring_offset = SEGMENT_PAGE_BYTES +
+	header->ring_offset = SEGMENT_PAGE_BYTES +
 	    segment_whole(parts->schema_bytes, 8);
 	header->ring_slots = building->ring_slots;
 	header->pool_offset = building->pool_offset;

@@ -45,6 +45,9 @@ enum rows_max {
 #undef TABLE
 };
 
+static_assert(DROVER_ROW_BYTES_MAX == SEGMENT_LEAF_BYTES,
+    "the longest row must fill a leaf");
+
 /* Catch at compile time the tables that would be rejected at run time. */
 #define TABLE(name, NAME, rows_max, help)				\
 	static_assert(sizeof(struct drover_##name##_row) <=		\

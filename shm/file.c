@@ -211,7 +211,7 @@ mark_superseded(int previous)
 		return;
 	if (memcmp(header->magic, SEGMENT_MAGIC, sizeof(header->magic)) == 0 &&
 	    header->byte_order == SEGMENT_BYTE_ORDER &&
-	    header->abi_major == DROVER_SEGMENT_ABI_MAJOR)
+	    segment_leaf_units(header) != 0)
 		segment_store_release(&header->state, SEGMENT_SUPERSEDED);
 	munmap(header, SEGMENT_PAGE_BYTES);
 }

@@ -43,14 +43,15 @@ static uint64_t
 pack_leaf(struct packing *packing, uint64_t reference)
 {
 	const unsigned char *leaf = reader_leaf(packing->segment, reference);
-	uint32_t unit;
+	uint32_t unit, units = packing->segment->leaf_units;
 
 	if (leaf == NULL)
 		return 0;
-	unit = next_unit(&packing->leaf, packing->leaf_end, SEGMENT_LEAF_UNITS);
+	unit = next_unit(&packing->leaf, packing->leaf_end, units);
 	if (unit == UINT32_MAX || packing->pool == NULL)
 		return 0;
-	segment_copy_out(unit_address(packing, unit), leaf, SEGMENT_LEAF_BYTES);
+	segment_copy_out(unit_address(packing, unit), leaf,
+	    (size_t)units * SEGMENT_UNIT_BYTES);
 	return segment_reference(segment_reference_version(reference), unit);
 }
 
@@ -128,9 +129,8 @@ plan_header(const struct drover_snapshot *snapshot,
 	memcpy(header, segment->header, sizeof(*header));
 	header->schema_offset = header->header_bytes = SEGMENT_PAGE_BYTES;
 	header->schema_bytes = segment->schema_bytes;
-	header->text_offset = header->ring_offset = header->schema_offset +
+	header->ring_offset = header->schema_offset +
 	    segment_whole(header->schema_bytes, 8);
-	header->text_bytes = 0;
 	header->ring_slots = segment->ring_slots;
 	header->pool_offset = header->ring_offset +
 	    (uint64_t)segment->ring_slots * SEGMENT_EVENT_BYTES;

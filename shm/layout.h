@@ -6,7 +6,7 @@
  *
  * The pool is divided into 512-byte units.  The first small_units units hold
  * one-unit blocks (root blocks, top blocks and directories), and the rest hold
- * four-unit leaves.  The blocks form a tree:
+ * eight-unit leaves.  The blocks form a tree:
  *
  *	root block -> top of each table -> directory of 64 -> leaf of rows
  *
@@ -26,12 +26,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <drover/segment.h>
+
 #define SEGMENT_MAGIC		"DROVERSG"
 #define SEGMENT_BYTE_ORDER	0x01020304u
 #define SEGMENT_PAGE_BYTES	4096u
 #define SEGMENT_UNIT_BYTES	512u
-#define SEGMENT_LEAF_UNITS	4u
+#define SEGMENT_LEAF_UNITS	8u
 #define SEGMENT_LEAF_BYTES	(SEGMENT_LEAF_UNITS * SEGMENT_UNIT_BYTES)
+/* ABI 1, which saved images have, differs only in the size of a leaf. */
+#define SEGMENT_LEAF_UNITS_1	4u
 #define SEGMENT_FANOUT		64u	/* references per directory */
 #define SEGMENT_LEAVES_MAX	(SEGMENT_FANOUT * SEGMENT_FANOUT)
 #define SEGMENT_ROOT_TABLES	31u	/* tables per root block */
@@ -72,9 +76,7 @@ struct segment_header {
 	char		boot_id[40];
 	uint64_t	schema_offset;
 	uint64_t	schema_bytes;
-	/* An empty text area, kept because older readers expect it. */
-	uint64_t	text_offset;
-	uint64_t	text_bytes;
+	uint64_t	unused[2];
 	uint64_t	ring_offset;
 	uint32_t	ring_slots;	/* a power of two */
 	uint32_t	pool_units;
@@ -106,9 +108,9 @@ static_assert(sizeof(struct segment_header) <= SEGMENT_PAGE_BYTES,
 
 /*
  * The schema's header.  Four arrays follow, in the order of their counts.  The
- * first has only the tables of the first root block, because ABI 1.0 readers
- * reject more.  Any other tables fill the rest of the schema area, which those
- * readers ignore.  The remaining three arrays serve all tables.
+ * first has only the tables of the first root block, as in every flight log.
+ * Any other tables fill the rest of the schema area.  The remaining three
+ * arrays serve all tables.
  */
 struct segment_schema_head {
 	uint32_t	tables;
@@ -191,6 +193,15 @@ struct segment_event_slot {
 
 static_assert(sizeof(struct segment_event_slot) == SEGMENT_EVENT_BYTES,
     "an event slot must be SEGMENT_EVENT_BYTES long");
+
+/* Return the units in a leaf, or 0 if the segment's ABI is unknown. */
+static inline uint32_t
+segment_leaf_units(const struct segment_header *header)
+{
+	return header->abi_major == DROVER_SEGMENT_ABI_MAJOR ?
+	    SEGMENT_LEAF_UNITS : header->abi_major == 1 ?
+	    SEGMENT_LEAF_UNITS_1 : 0;
+}
 
 /* Round count up to a multiple of unit. */
 static inline uint64_t

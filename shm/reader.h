@@ -33,6 +33,7 @@ struct drover_segment {
 	const unsigned char		*pool;
 	uint32_t			 pool_units;
 	uint32_t			 small_units;
+	uint32_t			 leaf_units;	/* a power of two */
 	const struct segment_event_slot	*ring;
 	uint32_t			 ring_slots;
 	const void			*schema;
@@ -76,8 +77,8 @@ reader_leaf(const struct drover_segment *segment, uint64_t reference)
 	uint32_t unit = segment_reference_unit(reference);
 
 	if (reference == 0 || unit < segment->small_units ||
-	    unit > segment->pool_units - SEGMENT_LEAF_UNITS ||
-	    unit % SEGMENT_LEAF_UNITS != 0)
+	    unit > segment->pool_units - segment->leaf_units ||
+	    (unit & (segment->leaf_units - 1)) != 0)
 		return NULL;
 	return segment->pool + (size_t)unit * SEGMENT_UNIT_BYTES;
 }

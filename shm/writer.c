@@ -87,7 +87,7 @@ plan_layout(struct segment_header *header,
 	header->unit_bytes = SEGMENT_UNIT_BYTES;
 	header->schema_offset = SEGMENT_PAGE_BYTES;
 	header->schema_bytes = segment_schema_bytes(schema);
-	header->text_offset = header->ring_offset = header->schema_offset +
+	header->ring_offset = header->schema_offset +
 	    round_to_pages(header->schema_bytes);
 	header->ring_slots = (uint32_t)slots;
 	header->pool_offset = header->ring_offset +

@@ -42,7 +42,7 @@ report_error(const char *path, int error)
 		return STAT_EXIT_DAMAGED;
 	case -EPROTONOSUPPORT:
 		fprintf(stderr, "droverstat: %s: unsupported segment version "
-		    "or byte order; expected version %d\n",
+		    "or byte order; expected at most version %d\n",
 		    path, DROVER_SEGMENT_ABI_MAJOR);
 		return STAT_EXIT_DAMAGED;
 	case -EAGAIN:

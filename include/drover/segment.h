@@ -42,9 +42,9 @@
 extern "C" {
 #endif
 
-#define DROVER_SEGMENT_ABI_MAJOR	1
-#define DROVER_SEGMENT_ABI_MINOR	1
-#define DROVER_ROW_BYTES_MAX		2048
+#define DROVER_SEGMENT_ABI_MAJOR	2
+#define DROVER_SEGMENT_ABI_MINOR	0
+#define DROVER_ROW_BYTES_MAX		4096
 
 enum drover_column_type {
 	DROVER_TYPE_I64 = 1,

@@ -7,6 +7,7 @@
 
 #include "collect/sample.h"
 #include "core/cluster/cluster.h"
+#include "core/cluster/subscription.h"
 #include "core/faults/faults.h"
 #include "core/publish/publish.h"
 #include "core/publish/row_text.h"
@@ -37,7 +38,7 @@ cluster_report_schema(struct cluster *cluster, const struct peers_node *node,
 
 	if (node->about.schema == cluster->hello.schema)
 		return;
-	record = report_schema(cluster->report);
+	record = report_schema(cluster->report, needs_narrow_rows(node));
 	if (record != NULL)
 		(void)links_offer(cluster->links, node->name, (uint16_t)type,
 		    record, record->bytes);
@@ -48,7 +49,7 @@ static struct report_stream_link
 link_to(const struct cluster *cluster, const struct peers_node *node)
 {
 	return (struct report_stream_link){ cluster->links, node->name,
-		MESSAGE_ROWS };
+		MESSAGE_ROWS, needs_narrow_rows(node) };
 }
 
 /*
@@ -83,13 +84,13 @@ cluster_report_all_rows(struct cluster *cluster, struct peers_node *node)
 void
 cluster_report_changes(struct cluster *cluster, const char *findings)
 {
-	struct report_stream_record *step;
+	struct report_stream_record *steps[2];
 	struct report_stream_link link;
 	struct peers_node *node;
 
 	if (cluster->links == NULL)
 		return;
-	step = report_stream_wrap(report_step(cluster->report));
+	report_stream_step(cluster->report, has_narrow_peer(cluster), steps);
 	PEERS_EACH(node, &cluster->peers) {
 		if (!node->linked || !node->about.has_log)
 			continue;
@@ -99,10 +100,11 @@ cluster_report_changes(struct cluster *cluster, const char *findings)
 		}
 		link = link_to(cluster, node);
 		node->reported = report_stream_send(&node->telling, &link,
-		    step) == 0;
+		    steps[link.is_narrow]) == 0;
 		send_findings(cluster, node, findings);
 	}
-	report_stream_release(step);
+	report_stream_release(steps[false]);
+	report_stream_release(steps[true]);
 }
 
 /* Rate-limit the requests, because records already in transit also fail. */

@@ -5,6 +5,7 @@
 #include "collect/sample.h"
 #include "core/publish/publish.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "process/log.h"
 
 /* Switch to another member if the current one sends nothing for this long. */
@@ -24,7 +25,7 @@ send_queued_parts(struct cluster *cluster)
 
 	PEERS_EACH(node, &cluster->peers) {
 		link = (struct report_stream_link){ cluster->links, node->name,
-			MESSAGE_VIEW };
+			MESSAGE_VIEW, needs_narrow_rows(node) };
 		if (node->linked && node->viewed)
 			node->viewed = report_stream_send(&node->viewing, &link,
 			    NULL) == 0;
@@ -34,8 +35,8 @@ send_queued_parts(struct cluster *cluster)
 void
 cluster_view_send(struct cluster *cluster)
 {
-	struct report_stream_record *step = NULL;
-	struct report_stream_full all = { .count = 0 };
+	struct report_stream_record *steps[2] = { NULL };
+	struct report_stream_full all[2] = { { .count = 0 } };
 	struct report_stream_link link;
 	struct peers_node *node;
 	bool taken = false;
@@ -53,20 +54,23 @@ cluster_view_send(struct cluster *cluster)
 		if (!taken && report_capture(&cluster->views.sent,
 		    cluster->publisher->tables,
 		    cluster->sample->wall_ns) == 0)
-			step = report_stream_wrap(report_step(
-			    &cluster->views.sent));
+			report_stream_step(&cluster->views.sent,
+			    has_narrow_peer(cluster), steps);
 		taken = true;
 		link = (struct report_stream_link){ cluster->links, node->name,
-			MESSAGE_VIEW };
+			MESSAGE_VIEW, needs_narrow_rows(node) };
 		if (!node->viewed)
 			cluster_report_schema(cluster, node, MESSAGE_VIEW);
 		node->viewed = (node->viewed ?
-		    report_stream_send(&node->viewing, &link, step) :
+		    report_stream_send(&node->viewing, &link,
+		    steps[link.is_narrow]) :
 		    report_stream_start(&node->viewing, &link,
-		    &cluster->views.sent, &all)) == 0;
+		    &cluster->views.sent, &all[link.is_narrow])) == 0;
 	}
-	report_stream_release(step);
-	report_stream_release_full(&all);
+	for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+		report_stream_release(steps[i]);
+		report_stream_release_full(&all[i]);
+	}
 }
 
 void

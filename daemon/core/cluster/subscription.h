@@ -15,4 +15,22 @@ uses_remote_view(const struct cluster *cluster)
 	return cluster_is_joined(cluster) && cluster_shared(cluster) == NULL;
 }
 
+/* Check for a node of RELEASE_PREVIOUS; see struct report. */
+static inline bool
+needs_narrow_rows(const struct peers_node *node)
+{
+	return node->linked && node->about.level <= FEATURE_PREVIOUS;
+}
+
+static inline bool
+has_narrow_peer(const struct cluster *cluster)
+{
+	const struct peers_node *node;
+
+	PEERS_EACH(node, &cluster->peers)
+		if (needs_narrow_rows(node))
+			return true;
+	return false;
+}
+
 #endif

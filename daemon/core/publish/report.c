@@ -11,32 +11,67 @@
 /* First step number; larger than any number of parts. */
 #define STEP_FIRST	1000
 
+/* All reports share these schemas for the life of the process. */
+static struct flight_image wide, narrow;
+
 static int
-init_image(struct flight_image *image)
+init_image(struct flight_image *image, const struct segment_schema *source)
 {
-	size_t bytes = segment_schema_bytes(&segment_wide_schema);
+	size_t bytes = segment_schema_bytes(source);
 	void *schema = malloc(bytes);
 	int error;
 
 	if (schema == NULL)
 		return -ENOMEM;
-	segment_schema_store(&segment_wide_schema, schema);
+	segment_schema_store(source, schema);
 	error = flight_image_init(image, schema, bytes);
 	free(schema);
 	return error;
 }
 
+static int
+init_narrow_image(void)
+{
+	struct segment_schema schema = segment_wide_schema;
+	struct segment_table tables[SEGMENT_WIDE_TABLES], *table;
+	const struct segment_column *last;
+	uint32_t bytes;
+
+	schema.tables = memcpy(tables, schema.tables, sizeof(tables));
+	for (table = tables; table < tables + ARRAY_SIZE(tables); table++) {
+		bytes = SEGMENT_LEAF_UNITS_1 * SEGMENT_UNIT_BYTES /
+		    (1 + (table->rows_max - 1) / SEGMENT_LEAVES_MAX) / 8 * 8;
+		table->row_bytes = MIN(table->row_bytes, bytes);
+		for (last = table->columns + table->column_count - 1;
+		    last->offset + last->width > table->row_bytes; last--)
+			table->column_count--;
+	}
+	return init_image(&narrow, &schema);
+}
+
+/* Return a shallow copy of an image, without the columns that are not sent. */
+static struct flight_image
+narrow_image(const struct flight_image *image)
+{
+	struct flight_image copy = *image;
+
+	for (uint32_t i = 0; i < copy.table_count; i++)
+		copy.tables[i].column_count = narrow.tables[i].column_count;
+	return copy;
+}
+
 int
 report_init(struct report *report)
 {
-	/* All reports share this schema for the life of the process. */
-	static struct flight_image wide;
 	int error;
 
 	memset(report, 0, sizeof(*report));
 	/* Leave lower step numbers free for the parts of a snapshot. */
 	report->step = STEP_FIRST;
-	error = wide.schema == NULL ? init_image(&wide) : 0;
+	error = wide.schema == NULL ? init_image(&wide, &segment_wide_schema) :
+	    0;
+	if (error == 0 && narrow.schema == NULL)
+		error = init_narrow_image();
 	if (error != 0)
 		return error;
 	flight_image_init_like(&report->now, &wide);
@@ -166,6 +201,14 @@ report_step(struct report *report)
 	return record;
 }
 
+struct flight_record *
+report_narrow_step(struct report *report)
+{
+	struct flight_image now = narrow_image(&report->now);
+
+	return make_step(report, &report->sent, &now, report->step + 1, false);
+}
+
 /*
  * The rows of a very large cluster do not fit in one record.  They are split
  * into a KEY with the first rows, followed by STEPs with the rest.
@@ -209,7 +252,7 @@ image_prefix(const struct report *report, uint64_t bytes)
 }
 
 struct flight_record *
-report_part(struct report *report, uint32_t part)
+report_part(struct report *report, uint32_t part, bool is_narrow)
 {
 	uint32_t left = report_parts(report) - 1 - part;
 	struct flight_image before = image_prefix(report, part * PART_BYTES);
@@ -217,6 +260,8 @@ report_part(struct report *report, uint32_t part)
 	    image_prefix(report, (part + 1) * PART_BYTES);
 	struct flight_record *record;
 
+	if (is_narrow)
+		now = narrow_image(&now);
 	record = part == 0 ? flight_record_key(&now, report->step - left,
 	    &report->bits) : make_step(report, &before, &now,
 	    report->step - left, true);
@@ -226,10 +271,12 @@ report_part(struct report *report, uint32_t part)
 }
 
 struct flight_record *
-report_schema(const struct report *report)
+report_schema(const struct report *report, bool is_narrow)
 {
+	const struct flight_image *image = is_narrow ? &narrow : &report->now;
+
 	return flight_record_make(FLIGHT_SCHEMA, &report->now.moment,
-	    report->step, report->now.schema, report->now.schema_bytes);
+	    report->step, image->schema, image->schema_bytes);
 }
 
 void

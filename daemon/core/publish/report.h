@@ -48,7 +48,10 @@ int	schema_compat_apply(struct schema_compat *compat,
 /* Maximum size of one record on a link, including one for the whole cluster. */
 #define REPORT_BYTES_MAX	(4u << 20)
 
-/* The sender's state. */
+/*
+ * The sender's state.  A node of RELEASE_PREVIOUS is "narrow": it rejects rows
+ * that do not fit in the leaves of ABI 1, and gets only their first columns.
+ */
 struct report {
 	struct flight_image	now;
 	struct flight_image	sent;
@@ -72,14 +75,21 @@ int	report_capture(struct report *report, const struct table_image *tables,
  */
 struct flight_record *report_step(struct report *report);
 /*
+ * Return the same step for a narrow receiver.  Call this first, because it
+ * marks nothing as sent.
+ */
+struct flight_record *report_narrow_step(struct report *report);
+/*
  * Encode all rows as of the last step. report_parts() returns the number of
  * records needed, which is usually one. report_part() returns one of these
  * records, or NULL if out of memory.
  */
 uint32_t report_parts(struct report *report);
-struct flight_record *report_part(struct report *report, uint32_t part);
+struct flight_record *report_part(struct report *report, uint32_t part,
+	    bool is_narrow);
 /* Return a SCHEMA record that describes the rows. */
-struct flight_record *report_schema(const struct report *report);
+struct flight_record *report_schema(const struct report *report,
+	    bool is_narrow);
 
 /* The receiver's state for one node. */
 struct reported {
@@ -136,6 +146,10 @@ struct report_stream_record {
 struct report_stream_record *report_stream_wrap(struct flight_record *record);
 void	report_stream_release(struct report_stream_record *record);
 
+/* Encode the next step for each kind of receiver, indexed by is_narrow. */
+void	report_stream_step(struct report *report, bool has_narrow,
+	    struct report_stream_record *steps[2]);
+
 /* The records for all rows as of the last step; zeroed until they are built. */
 struct report_stream_full {
 	struct report_stream_record	*parts[REPORT_STREAM_RECORDS];
@@ -157,6 +171,7 @@ struct report_stream_link {
 	struct links	*links;
 	const char	*node;
 	uint16_t	 type;		/* frame type */
+	bool		 is_narrow;
 };
 
 void	report_stream_clear(struct report_stream *stream);

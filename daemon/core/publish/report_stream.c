@@ -29,6 +29,15 @@ report_stream_release(struct report_stream_record *record)
 }
 
 void
+report_stream_step(struct report *report, bool has_narrow,
+    struct report_stream_record *steps[2])
+{
+	steps[true] = report_stream_wrap(has_narrow ?
+	    report_narrow_step(report) : NULL);
+	steps[false] = report_stream_wrap(report_step(report));
+}
+
+void
 report_stream_release_full(struct report_stream_full *all)
 {
 	while (all->count > 0)
@@ -36,7 +45,8 @@ report_stream_release_full(struct report_stream_full *all)
 }
 
 static int
-build_all_parts(struct report_stream_full *all, struct report *report)
+build_all_parts(struct report_stream_full *all, struct report *report,
+    bool is_narrow)
 {
 	uint32_t parts = report_parts(report);
 
@@ -46,7 +56,7 @@ build_all_parts(struct report_stream_full *all, struct report *report)
 		return -ENOBUFS;
 	while (all->count < parts) {
 		all->parts[all->count] = report_stream_wrap(report_part(report,
-		    all->count));
+		    all->count, is_narrow));
 		if (all->parts[all->count] == NULL) {
 			report_stream_release_full(all);
 			return -ENOMEM;
@@ -109,7 +119,7 @@ report_stream_start(struct report_stream *stream,
 	int error;
 
 	report_stream_clear(stream);
-	error = build_all_parts(all, report);
+	error = build_all_parts(all, report, link->is_narrow);
 	if (error == 0)
 		error = offer_record(link, all->parts[0]);
 	for (part = 1; error == 0 && part < all->count; part++)
