@@ -5,7 +5,6 @@
 #include "lib/util.h"
 #include "shm/finding_table.h"
 #include "text/fault_text.h"
-#include "text/stored/fault_parts.h"
 
 #define DEFAULT_TAG	":latest"
 
@@ -90,7 +89,7 @@ fault_headline_suffices(const struct drover_fault_row *row)
 {
 	switch (find_class(row)) {
 	case HEADLINE_MODEL_FAILING:
-		return FAULT_PARTS(row)->quotation[0] != '\0';
+		return row->quotation[0] != '\0';
 	case HEADLINE_BACKEND_STUCK:
 		return strcmp(row->diagnosis, "suspended") == 0;
 	case HEADLINE_BACKEND_KEY:

@@ -6,7 +6,6 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text/fault_text.h"
-#include "text/stored/fault_parts.h"
 #include "text/text.h"
 
 #define CUT		" ..."
@@ -116,7 +115,7 @@ fault_incident_describe(const struct fault_incident *incident,
 	str_fmt(text->cause, sizeof(text->cause), "%s%s%s",
 	    incident->group != 0 ? source->target : "",
 	    incident->group != 0 ? ": " : "", source->explanation[0] != '\0' ?
-	    FAULT_PARTS(source)->summary :
+	    FAULT_CLAUSE(source) :
 	    fault_text_symptom(symptom, source->text, source->note_bytes));
 	str_clip(text->action, sizeof(text->action),
 	    incident->group != 0 && source->explanation[0] == '\0' ?

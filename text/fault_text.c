@@ -7,7 +7,6 @@
 #include "lib/str.h"
 #include "lib/utf8.h"
 #include "lib/util.h"
-#include "stored/fault_parts.h"
 #include "stored/stored_text.h"
 
 #define CUT	" ..."
@@ -88,6 +87,15 @@ fault_text_action(const struct drover_fault_row *row)
 	return class_action_find(row->class);
 }
 
+const char *
+fault_text_clause(char *text, size_t size, const struct drover_fault_row *row)
+{
+	if (row->summary[0] != '\0')
+		return row->summary;
+	(void)fault_text_join(text, size, row->explanation, "", "");
+	return text;
+}
+
 /*
  * Only a known error or a change has a summary in drover's own words.  Any
  * other is a part of the explanation, or quotes the server too.
@@ -96,19 +104,18 @@ void
 fault_text_details(struct fault_details *details,
     const struct drover_fault_row *row)
 {
-	const struct fault_parts *parts = FAULT_PARTS(row);
-	bool has_summary = parts->quotation[0] != '\0' &&
-	    (parts->known_error[0] != '\0' || parts->change[0] != '\0');
+	bool has_summary = row->quotation[0] != '\0' &&
+	    (row->known_error[0] != '\0' || row->change[0] != '\0');
 
 	str_clip(details->cause, sizeof(details->cause), has_summary ?
-	    parts->summary :
+	    FAULT_CLAUSE(row) :
 	    fault_text_cause(row->diagnosis, row->explanation));
 	str_clip(details->detail, sizeof(details->detail),
 	    has_summary ? row->explanation : "");
 	details->symptom[0] = '\0';
 	if (row->note_bytes > 0 || !fault_headline_suffices(row))
 		(void)fault_text_brief(details->symptom, row);
-	str_clip(details->evidence, sizeof(details->evidence), parts->evidence);
+	str_clip(details->evidence, sizeof(details->evidence), row->evidence);
 }
 
 static bool

@@ -9,6 +9,10 @@
 #include <drover/rows.h>
 
 #define FAULT_TEXT_BYTES	720
+/* The columns that state the cause of a fault. */
+#define FAULT_CAUSE_COLUMNS(X)						\
+	X(diagnosis) X(explanation) X(evidence) X(server) X(summary)	\
+	X(known_error) X(quotation) X(change)
 
 /*
  * Join a symptom and a note, with the separator if neither is empty.  Truncate
@@ -32,6 +36,14 @@ const char *fault_text_brief(char text[FAULT_TEXT_BYTES],
 	    const struct drover_fault_row *row);
 /* Return the advice, or the usual action for an active fault, or "". */
 const char *fault_text_action(const struct drover_fault_row *row);
+
+/* Return the cause in one clause, or else the start of the explanation. */
+const char *fault_text_clause(char *text, size_t size,
+	    const struct drover_fault_row *row);
+/* The same, in a buffer that is valid until the end of the block. */
+#define FAULT_CLAUSE(row)						\
+	fault_text_clause((char[sizeof((row)->summary)]){""},		\
+	    sizeof((row)->summary), row)
 
 /* The labelled parts of one fault.  Each may be empty. */
 struct fault_details {

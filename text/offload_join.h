@@ -1,7 +1,7 @@
 /*
- * Appends the columns of a segment's offload table to its model rows, which
- * have no space for them.  A joined row is a model row followed by an offload
- * row, and is read with the usual functions of libdrover.
+ * Appends the columns of a segment's offload table to its model rows.  A
+ * joined row is a model row followed by an offload row, and is read with the
+ * usual functions of libdrover.
  */
 #ifndef DROVER_TEXT_OFFLOAD_JOIN_H
 #define DROVER_TEXT_OFFLOAD_JOIN_H

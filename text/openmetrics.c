@@ -354,7 +354,8 @@ static const struct {
 } omitted_texts[] = {
 	{ NULL, "message processes digest old_digest" },
 	{ "bypass", "problem" },
-	{ "fault", "text explanation advice evidence" },
+	{ "fault", "text explanation advice evidence server summary "
+	    "known_error quotation change" },
 	{ "member", "chain problem" },
 	{ "node", "state_reason cleanup" },
 	{ "plan", "reason end_reason risk_parts guards impact guard_1_reason "

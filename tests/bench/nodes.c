@@ -198,7 +198,7 @@ tell_all(struct node *node, unsigned int second)
 	require(report_capture(&report, tables, 0) == 0, "report");
 	free(report_step(&report));
 	report.step = second + 1;
-	record = report_part(&report, 0);
+	record = report_part(&report, 0, false);
 	send_record(node, record);
 	free(record);
 }

@@ -300,7 +300,7 @@ make_report(void)
 			    MIN(column->width - 1, 8));
 		}
 	}
-	valid_schema = report_schema(&report);
+	valid_schema = report_schema(&report, false);
 	valid_rows = flight_record_key(&report.now, 1, &report.bits);
 	REQUIRE(valid_schema != NULL && valid_rows != NULL);
 }

@@ -9,7 +9,7 @@
 #include "list.h"
 #include "text.h"
 #include "text/fault_text.h"
-#include "text/stored/fault_parts.h"
+#include "text/stored/legacy_rows.h"
 #include "traits.h"
 #include "word.h"
 
@@ -32,30 +32,21 @@ read_time(const json_t *fault, const char *member)
 	return ms < 0 || ms > INT64_MAX / NS_PER_MS ? 0 : ms * NS_PER_MS;
 }
 
-/* The segment has positions where the shared state has separate members. */
+/* The object is from the shared state, or is a row of any version. */
 static void
 read_texts(struct drover_fault_row *row, const json_t *fault)
 {
 	json_int_t length = json_get_integer(fault, "symptom_bytes");
-	struct fault_parts parts = { .server = "" };
 
 	READ(row, text);
-	READ(row, diagnosis);
-	READ(row, explanation);
 	READ(row, advice);
-	READ(row, evidence);
+#define READ_CAUSE(name)	READ(row, name);
+	FAULT_CAUSE_COLUMNS(READ_CAUSE)
 	row->note_bytes = json_get_integer(fault, "note_bytes");
 	row->parts = json_get_integer(fault, "parts");
 	if (length > 0)
 		row->note_bytes = (int64_t)strlen(row->text) - length;
-	if (json_get_text(fault, "summary")[0] == '\0')
-		return;
-	READ(&parts, summary);
-	READ(&parts, known_error);
-	READ(&parts, quotation);
-	READ(&parts, change);
-	READ(&parts, evidence);
-	fault_parts_store(row, &parts);
+	legacy_fill_fault(row);
 }
 
 void

@@ -13,7 +13,7 @@
 #include "status/incidents.h"
 #include "status/status.h"
 #include "text.h"
-#include "text/stored/fault_parts.h"
+#include "text/fault_text.h"
 #include "traits.h"
 #include "view/overview.h"
 #include "view/plan_brief.h"
@@ -138,7 +138,7 @@ describe_item(const struct ui_data *data, const struct item *item,
 		str_fmt(text, size, "%s%s%s %s: %s", fault->target,
 		    fault->device[0] != '\0' ? " " : "", fault->device,
 		    fault->class, fault->explanation[0] != '\0' ?
-		    FAULT_PARTS(fault)->summary : fault_text_symptom(symptom,
+		    FAULT_CLAUSE(fault) : fault_text_symptom(symptom,
 		    fault->text, fault->note_bytes));
 		break;
 	case OVERVIEW_NODE:

@@ -17,7 +17,6 @@
 #include "rules/rollback.h"
 #include "rules/strategy.h"
 #include "text/fault_text.h"
-#include "text/stored/fault_parts.h"
 #include "text/stored/measurements.h"
 
 static const char *
@@ -296,12 +295,9 @@ add_diagnosis(const struct api_exchange *exchange, struct json_writer *text,
 	const struct api_provider *provider = &exchange->api->provider;
 	const struct drover_fault_row *row = provider->find_fault == NULL ?
 	    NULL : provider->find_fault(provider->context, fault);
-	struct fault_parts parts;
 
 	if (row == NULL || row->diagnosis[0] == '\0')
 		return;
-	(void)fault_parts_load(&parts, row->explanation, row->evidence,
-	    row->parts);
 	json_writer_text(text, ",\"diagnosis\":");
 	json_writer_string(text, row->diagnosis);
 	json_writer_text(text, ",\"explanation\":");
@@ -309,15 +305,15 @@ add_diagnosis(const struct api_exchange *exchange, struct json_writer *text,
 	json_writer_text(text, ",\"advice\":");
 	json_writer_string(text, row->advice);
 	json_writer_text(text, ",\"evidence\":");
-	json_writer_string(text, parts.evidence);
+	json_writer_string(text, row->evidence);
 	json_writer_text(text, ",\"summary\":");
-	json_writer_string(text, parts.summary);
+	json_writer_string(text, FAULT_CLAUSE(row));
 	json_writer_text(text, ",\"known_error\":");
-	json_writer_string(text, parts.known_error);
+	json_writer_string(text, row->known_error);
 	json_writer_text(text, ",\"quotation\":");
-	json_writer_string(text, parts.quotation);
+	json_writer_string(text, row->quotation);
 	json_writer_text(text, ",\"change\":");
-	json_writer_string(text, parts.change);
+	json_writer_string(text, row->change);
 }
 
 static void

@@ -21,7 +21,7 @@
 #include "rules/fault.h"
 #include "rules/fault_group.h"
 #include "shm/finding_table.h"
-#include "text/stored/fault_parts.h"
+#include "text/fault_text.h"
 #include "text/text.h"
 
 /* An effect that outlasts its cause by more than this had another one. */
@@ -78,14 +78,12 @@ incidents_deaths_explain(const struct drover_fault_row *unstable,
 		    error->patterns[i].effect == ERROR_EFFECT_GONE)
 			return true;
 	return name[0] != '\0' &&
-	    strcmp(name, FAULT_PARTS(unstable)->known_error) == 0;
+	    strcmp(name, unstable->known_error) == 0;
 }
 
 static struct incident_member
 make_member(struct drover_fault_row *row, const struct row_fault *fault)
 {
-	const struct fault_parts *parts = FAULT_PARTS(row);
-
 	return (struct incident_member){ .row = row, .fault = fault,
 		.start_ms = fault->first_ms + fault_start_wall_ms(fault) -
 		    fault->first_wall_ms,
@@ -94,12 +92,12 @@ make_member(struct drover_fault_row *row, const struct row_fault *fault)
 		.cause = row->explanation[0] == '\0' ? DIAGNOSIS_NONE :
 		    diagnosis_find(row->diagnosis),
 		.node = hash_part(row->node),
-		.server = hash_part(parts->server[0] != '\0' ? parts->server :
+		.server = hash_part(row->server[0] != '\0' ? row->server :
 		    row->target),
-		.summary = hash_part(parts->summary),
-		.error = hash_part(parts->known_error),
-		.quotation = hash_part(parts->quotation),
-		.change = hash_part(parts->change) };
+		.summary = hash_part(FAULT_CLAUSE(row)),
+		.error = hash_part(row->known_error),
+		.quotation = hash_part(row->quotation),
+		.change = hash_part(row->change) };
 }
 
 /* A full disk that holds both the models and the state has two faults. */
@@ -262,7 +260,7 @@ is_due_to_deaths(const struct incident_member *deaths,
 {
 	return deaths->fault->class == FAULT_BACKEND_UNSTABLE &&
 	    (other->cause == DIAGNOSIS_EXIT || incidents_deaths_explain(
-	    deaths->row, FAULT_PARTS(other->row)->known_error));
+	    deaths->row, other->row->known_error));
 }
 
 static bool

@@ -11,7 +11,6 @@
 #include "lib/util.h"
 #include "replica/model_name.h"
 #include "replica/name.h"
-#include "text/stored/fault_parts.h"
 
 /* Failures must outlast their explanation by this time. */
 #define AFTERMATH_MS	policy_time(15000)
@@ -88,7 +87,7 @@ deaths_explain_failures(const struct router_faults_view *view,
 		return false;
 	/* Only requests.failing can offer to restore a changed setting. */
 	if (row->class == FAULT_REQUESTS_FAILING &&
-	    FAULT_PARTS(fault)->change[0] != '\0')
+	    fault->change[0] != '\0')
 		return false;
 	if ((row->flags & (FINDING_AMBIGUOUS | FINDING_TIMEOUTS)) != 0)
 		return (row->flags & FINDING_AMBIGUOUS) != 0;

@@ -11,7 +11,7 @@
 #include "lib/util.h"
 #include "rules/line.h"
 #include "text/class_action.h"
-#include "text/stored/fault_parts.h"
+#include "text/fault_text.h"
 
 /* A shorter part of a cause would not be understood. */
 #define CAUSE_BYTES_MIN	48
@@ -68,7 +68,7 @@ notice_headline(const struct fault_notice *notice,
 {
 	const struct drover_fault_row *row = notice->diagnosed;
 	bool is_explained = row != NULL && row->explanation[0] != '\0';
-	const char *whole = is_explained ? FAULT_PARTS(row)->summary :
+	const char *whole = is_explained ? FAULT_CLAUSE(row) :
 	    row != NULL ? notice->symptom : notice->text;
 	char cause[NOTICE_HEADLINE_MAX], action[NOTICE_HEADLINE_MAX];
 	size_t others = count_other_causes(notice), needed, spare;

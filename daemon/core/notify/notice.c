@@ -17,7 +17,6 @@
 #include "rules/line.h"
 #include "text/class_action.h"
 #include "text/fault_text.h"
-#include "text/stored/fault_parts.h"
 #include "text/utc.h"
 #include "text/when.h"
 
@@ -199,7 +198,7 @@ static void
 add_diagnosis(const struct fault_notice *notice, char body[BODY_BYTES])
 {
 	const struct drover_fault_row *row = notice->diagnosed;
-	const char *evidence = FAULT_PARTS(row)->evidence;
+	const char *evidence = row->evidence;
 
 	if (row->explanation[0] == '\0') {
 		ADD("%s\nCause: unknown", notice->symptom);
@@ -326,8 +325,8 @@ notice_object(const struct fault_notice *notice)
 		json_object_update_new(object, json_pack("{s:s, s:s, s:s, s:s, "
 		    "s:s, s:s}", "diagnosis", row->diagnosis, "explanation",
 		    row->explanation, "advice", row->advice, "evidence",
-		    FAULT_PARTS(row)->evidence, "symptom", notice->symptom,
-		    "summary", FAULT_PARTS(row)->summary));
+		    row->evidence, "symptom", notice->symptom,
+		    "summary", FAULT_CLAUSE(row)));
 	if (get_class_action(notice)[0] != '\0')
 		json_object_set_new(object, "advice",
 		    json_string(get_class_action(notice)));

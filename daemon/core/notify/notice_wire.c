@@ -8,6 +8,8 @@
 #include "core/notify/notice.h"
 #include "core/publish/row_text.h"
 #include "lib/json_get.h"
+#include "text/fault_text.h"
+#include "text/stored/legacy_rows.h"
 
 /* The fields that are copied unchanged.  Their names must not change. */
 #define WIRE_TEXTS(FIELD)						\
@@ -20,8 +22,7 @@
 	FIELD(legacy) FIELD(drill) FIELD(came_true) FIELD(worse)	\
 	FIELD(leader_restored) FIELD(batch_stopped) FIELD(intended)	\
 	FIELD(unannounced) FIELD(quarantined)
-#define WIRE_DIAGNOSIS(FIELD)						\
-	FIELD(diagnosis) FIELD(explanation) FIELD(advice) FIELD(evidence)
+#define WIRE_DIAGNOSIS(FIELD)	FAULT_CAUSE_COLUMNS(FIELD) FIELD(advice)
 
 json_t *
 notice_encode(const struct fault_notice *notice)
@@ -43,7 +44,6 @@ notice_encode(const struct fault_notice *notice)
 		SET_TEXT(related)
 	if (notice->diagnosed != NULL) {
 		SET_TEXT(symptom)
-		SET(parts, json_integer(notice->diagnosed->parts))
 		WIRE_DIAGNOSIS(SET_COLUMN)
 	}
 	return object;
@@ -78,7 +78,9 @@ notice_decode(struct fault_notice *notice, struct drover_fault_row *row,
 	WIRE_NUMBERS(GET_NUMBER)
 	WIRE_FLAGS(GET_FLAG)
 	WIRE_DIAGNOSIS(GET_COLUMN)
+	/* A leader of RELEASE_PREVIOUS packs the parts. */
 	row->parts = json_get_integer(object, "parts");
+	legacy_fill_fault(row);
 	if (row->diagnosis[0] != '\0')
 		notice->diagnosed = row;
 	return notice->kind < NOTICE_KINDS &&

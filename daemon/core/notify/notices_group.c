@@ -19,7 +19,7 @@
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "text/fault_tally.h"
-#include "text/stored/fault_parts.h"
+#include "text/fault_text.h"
 
 /*
  * The waits below are multiples of the receiver's delay, up to this length.  A
@@ -554,7 +554,7 @@ describe_member(const struct notices_now *now, const struct row_fault *fault,
 	    "severity", severity_word(fault->severity), "diagnosis",
 	    row != NULL && diagnosis_find(row->diagnosis) > DIAGNOSIS_UNKNOWN ?
 	    row->diagnosis : NULL, "cause", is_other_incident(row, described) ?
-	    FAULT_PARTS(row)->summary : NULL);
+	    FAULT_CLAUSE(row) : NULL);
 }
 
 /* Return the plan if it waits for an approval, or for one more to resume. */

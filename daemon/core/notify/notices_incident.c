@@ -15,7 +15,6 @@
 #include "rules/correlate.h"
 #include "rules/plan_work.h"
 #include "shm/finding_table.h"
-#include "text/stored/fault_parts.h"
 
 /* The other faults of an incident get this long to end after the first. */
 #define AFTERMATH_MS	policy_time(30000)
@@ -127,8 +126,8 @@ static bool
 have_same_server(const struct drover_fault_row *a,
     const struct drover_fault_row *b)
 {
-	const char *one = FAULT_PARTS(a)->server;
-	const char *other = FAULT_PARTS(b)->server;
+	const char *one = a->server;
+	const char *other = b->server;
 
 	/* A router's fault may name no server. */
 	if (one[0] == '\0' && a->explanation[0] == '\0' && a->group == 0 &&
@@ -167,10 +166,9 @@ precedes(const struct notices_now *now, const struct row_fault *a,
  * client gives up.  Any other failure may be a new outage.
  */
 static bool
-is_refusal_or_timeout(const struct drover_fault_row *row,
-    const struct fault_parts *parts)
+is_refusal_or_timeout(const struct drover_fault_row *row)
 {
-	const struct known_error *error = known_error_find(parts->known_error);
+	const struct known_error *error = known_error_find(row->known_error);
 	enum diagnosis_cause cause = diagnosis_find(row->diagnosis);
 
 	if (str_has_prefix(row->device, FINDING_STATUS "4"))
@@ -185,27 +183,25 @@ notices_hash_refusal(const struct notices_now *now,
     const struct row_fault *fault)
 {
 	const struct drover_fault_row *row;
-	const struct fault_parts *parts;
 	uint64_t hash = hash_add(HASH_START, (uint64_t)fault->severity);
 	const char *at;
 
 	if (fault->class != FAULT_REQUESTS_REJECTED ||
 	    (row = wording_find_row(now->published, fault->id)) == NULL)
 		return 0;
-	parts = FAULT_PARTS(row);
-	if (!is_refusal_or_timeout(row, parts))
+	if (!is_refusal_or_timeout(row))
 		return 0;
 	hash = hash_string(hash, row->device);
-	hash = hash_string(hash, parts->server[0] != '\0' ? parts->server :
+	hash = hash_string(hash, row->server[0] != '\0' ? row->server :
 	    row->target);
 	hash = hash_string(hash_string(hash, row->diagnosis),
-	    parts->known_error);
-	if (parts->known_error[0] != '\0')
+	    row->known_error);
+	if (row->known_error[0] != '\0')
 		return hash | 1;
 	/* If the error has no text, only the advice shows its status. */
 	hash = hash_string(hash, row->advice);
 	/* The numbers in an error differ from one request to the next. */
-	for (at = parts->quotation; *at != '\0'; at++)
+	for (at = row->quotation; *at != '\0'; at++)
 		if (isalpha((unsigned char)*at))
 			hash = hash_add(hash, (unsigned char)*at);
 	return hash | 1;

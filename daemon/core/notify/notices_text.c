@@ -15,7 +15,6 @@
 #include "rules/line.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
-#include "text/stored/fault_parts.h"
 
 /* Return the plan that resolved the fault's last occurrence, or NULL. */
 static const struct row_plan *
@@ -134,8 +133,8 @@ notices_add_diagnosis(const struct notices_now *now,
 	else
 		str_fmt(summary, FAULT_SUMMARY_BYTES,
 		    "%s; cause unknown%s%s", notice->symptom,
-		    FAULT_PARTS(row)->evidence[0] != '\0' ? "; " : "",
-		    FAULT_PARTS(row)->evidence);
+		    row->evidence[0] != '\0' ? "; " : "",
+		    row->evidence);
 }
 
 /* Return the start of a fault, corrected for steps of the clock. */

@@ -4,7 +4,7 @@
 #include "core/publish/row_text.h"
 #include "lib/str.h"
 #include "lib/vec.h"
-#include "text/stored/fault_parts.h"
+#include "text/fault_text.h"
 
 #define EARLIER	"in an earlier occurrence, "
 
@@ -63,23 +63,20 @@ static void
 store_cause(struct drover_fault_row *row, const struct diagnosis *diagnosis,
     const struct diagnosis *best)
 {
-	struct fault_parts parts;
-
 	COPY(row->diagnosis, diagnosis_word(diagnosis->cause));
 	COPY(row->explanation, diagnosis->explanation);
-	COPY(parts.server, diagnosis->server);
-	COPY(parts.summary, diagnosis->summary);
-	COPY(parts.known_error, diagnosis->known_error);
-	COPY(parts.quotation, diagnosis->quotation);
-	COPY(parts.change, diagnosis->change);
-	COPY(parts.evidence, diagnosis->evidence);
+	COPY(row->server, diagnosis->server);
+	COPY(row->summary, diagnosis->summary);
+	COPY(row->known_error, diagnosis->known_error);
+	COPY(row->quotation, diagnosis->quotation);
+	COPY(row->change, diagnosis->change);
+	COPY(row->evidence, diagnosis->evidence);
 	if (best->summary[0] != '\0' &&
 	    strcmp(best->summary, diagnosis->summary) != 0)
-		str_fmt(parts.evidence, sizeof(parts.evidence),
+		str_fmt(row->evidence, sizeof(row->evidence),
 		    "earlier cause: %s%s%s", best->summary,
 		    diagnosis->evidence[0] != '\0' ? "; " : "",
 		    diagnosis->evidence);
-	fault_parts_store(row, &parts);
 }
 
 /* A recurrence without a known cause must not claim the earlier one. */
@@ -124,10 +121,8 @@ best_cause_fill(struct publisher *publisher, struct drover_fault_row *row,
 	} else if (best != NULL && row->ended != 0) {
 		store_last_cause(row, best);
 	} else if (published != NULL && published->explanation[0] != '\0') {
-		COPY(row->diagnosis, published->diagnosis);
-		COPY(row->explanation, published->explanation);
-		COPY(row->evidence, published->evidence);
-		row->parts = published->parts;
+#define KEEP(name)	COPY(row->name, published->name);
+		FAULT_CAUSE_COLUMNS(KEEP)
 	}
 }
 

@@ -14,7 +14,8 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"
-#include "text/stored/fault_parts.h"
+#include "text/fault_text.h"
+#include "text/stored/legacy_rows.h"
 
 #define HAS(text, part)	CU_ASSERT_PTR_NOT_NULL(strstr(text, part))
 
@@ -389,31 +390,24 @@ a_fault_keeps_its_best_cause(void)
 		.known_error = "oom", .evidence = "more" };
 	static const struct diagnosis weak = { .cause = DIAGNOSIS_GPU,
 		.explanation = "vague", .advice = "reload" };
-	const struct fault_parts *parts;
 
 	publish(&best);
 	publish(&weak);
 	CU_ASSERT_STRING_EQUAL(shown.advice, "reload");
-	CU_ASSERT_STRING_EQUAL(FAULT_PARTS(&shown)->summary, "vague");
-	HAS(FAULT_PARTS(&shown)->evidence, "earlier cause: painter");
+	CU_ASSERT_STRING_EQUAL(FAULT_CLAUSE(&shown), "vague");
+	HAS(shown.evidence, "earlier cause: painter");
 	publish(&(struct diagnosis){ .cause = DIAGNOSIS_UNKNOWN });
 	publish(NULL);
 	publish(NULL);
 	CU_ASSERT_EQUAL(publisher.best_cause_count, 0);
-	parts = FAULT_PARTS(&shown);
 	CU_ASSERT_STRING_EQUAL(shown.diagnosis, "memory");
 	CU_ASSERT_STRING_EQUAL(shown.advice, "");
-	CU_ASSERT_STRING_EQUAL(parts->summary, best.summary);
-	CU_ASSERT_STRING_EQUAL(parts->server, best.server);
-	CU_ASSERT_STRING_EQUAL(parts->known_error, best.known_error);
-	CU_ASSERT_STRING_EQUAL(parts->quotation, best.quotation);
-	CU_ASSERT_STRING_EQUAL(parts->change, best.change);
-	CU_ASSERT_STRING_EQUAL(parts->evidence, best.evidence);
-
-	/* An export removes the texts, but not their positions. */
-	shown.explanation[0] = shown.evidence[0] = '\0';
-	CU_ASSERT_STRING_EQUAL(FAULT_PARTS(&shown)->summary, "");
-	CU_ASSERT_STRING_EQUAL(FAULT_PARTS(&shown)->quotation, "");
+	CU_ASSERT_STRING_EQUAL(shown.summary, best.summary);
+	CU_ASSERT_STRING_EQUAL(shown.server, best.server);
+	CU_ASSERT_STRING_EQUAL(shown.known_error, best.known_error);
+	CU_ASSERT_STRING_EQUAL(shown.quotation, best.quotation);
+	CU_ASSERT_STRING_EQUAL(shown.change, best.change);
+	CU_ASSERT_STRING_EQUAL(shown.evidence, best.evidence);
 
 	/* A recurrence has a cause of its own. */
 	publish(&weak);
@@ -446,11 +440,11 @@ a_recurrence_keeps_the_earlier_cause(void)
 		.explanation = "it was killed" };
 
 	publish_occurrence(0, &killed);
-	CU_ASSERT_STRING_EQUAL(FAULT_PARTS(&shown)->summary, "killed");
+	CU_ASSERT_STRING_EQUAL(FAULT_CLAUSE(&shown), "killed");
 	for (int flaps = 1; flaps <= 2; flaps++) {
 		publish_occurrence(flaps,
 		    &(struct diagnosis){ .cause = DIAGNOSIS_UNKNOWN });
-		CU_ASSERT_STRING_EQUAL(FAULT_PARTS(&shown)->summary,
+		CU_ASSERT_STRING_EQUAL(FAULT_CLAUSE(&shown),
 		    "in an earlier occurrence, killed");
 	}
 	publish_occurrence(3, &(struct diagnosis){ .cause = DIAGNOSIS_STOPPED,
@@ -465,9 +459,30 @@ an_unknown_cause_keeps_its_evidence(void)
 {
 	publish(&(struct diagnosis){ .cause = DIAGNOSIS_UNKNOWN,
 	    .server = "n1/a", .evidence = "checked: its log" });
-	CU_ASSERT_STRING_EQUAL(shown.evidence, "n1/a: checked: its log");
-	CU_ASSERT_STRING_EQUAL(FAULT_PARTS(&shown)->evidence,
-	    "checked: its log");
+	CU_ASSERT_STRING_EQUAL(shown.server, "n1/a");
+	CU_ASSERT_STRING_EQUAL(shown.evidence, "checked: its log");
+}
+
+static void
+packed_parts_are_unpacked(void)
+{
+	struct drover_fault_row row = { .explanation = "full after -c changed",
+		.evidence = "n1/a: painter (oom); more", .parts = 7 | 3 << 7 |
+		    4 << 13 | INT64_C(4) << 28 | INT64_C(11) << 36 |
+		    INT64_C(10) << 45 }, exported = { .parts = row.parts };
+
+	legacy_fill_fault(&row);
+	legacy_fill_fault(&row);
+	CU_ASSERT_STRING_EQUAL(row.server, "n1/a");
+	CU_ASSERT_STRING_EQUAL(row.summary, "painter");
+	CU_ASSERT_STRING_EQUAL(row.known_error, "oom");
+	CU_ASSERT_STRING_EQUAL(row.quotation, "full");
+	CU_ASSERT_STRING_EQUAL(row.change, "-c changed");
+	CU_ASSERT_STRING_EQUAL(row.evidence, "more");
+	/* An export removes the texts, but not their positions. */
+	legacy_fill_fault(&exported);
+	CU_ASSERT_STRING_EQUAL(exported.summary, "");
+	CU_ASSERT_STRING_EQUAL(exported.quotation, "");
 }
 
 static void
@@ -497,6 +512,7 @@ a_holder_is_measured_against_one_gpu(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "the parts in an old row are unpacked", packed_parts_are_unpacked },
 	{ "a holder is measured against one GPU",
 	    a_holder_is_measured_against_one_gpu },
 	{ "failures show their evidence", failures_show_their_evidence },

@@ -5,7 +5,6 @@
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "tests/unit/suite.h"
-#include "text/stored/fault_parts.h"
 
 #define TITLE	"major: model.failing of n1/ollama tiny"
 
@@ -60,8 +59,6 @@ has_one_action(void)
 static void
 keeps_the_root_cause(void)
 {
-	const struct fault_parts parts = { .summary = "the model cannot load "
-	    "since OLLAMA_NUM_PARALLEL changed from 1 to 300" };
 	const char *whole = "requests fail with \"unable to load model: "
 	    "/usr/share/ollama/.ollama/models/blobs/sha256-0123\", and the log "
 	    "says \"error loading model\"; this began after a change";
@@ -72,7 +69,8 @@ keeps_the_root_cause(void)
 	    TITLE ": requests fail with \"unable to load model"));
 	CU_ASSERT(str_has_suffix(format_line(whole, "undo it"),
 	    " ...; undo it"));
-	fault_parts_store(&row, &parts);
+	str_set(row.summary, sizeof(row.summary), "the model cannot load "
+	    "since OLLAMA_NUM_PARALLEL changed from 1 to 300");
 	CU_ASSERT(str_has_suffix(format_line(whole, "undo it"),
 	    "from 1 to 300; undo it"));
 	CU_ASSERT(str_has_suffix(format_line(whole, CLIP(whole, 100)),

@@ -9,7 +9,6 @@
 #include "rules/fault.h"
 #include "shm/schema.h"
 #include "tests/unit/suite.h"
-#include "text/stored/fault_parts.h"
 
 static char all[] = "*", none[] = "", url[] = "https://h/x";
 static struct config_notify_entry entry = { .name = all, .class = all,
@@ -54,8 +53,8 @@ static bool
 reports_again(enum fault_class class, const char *error, int hours)
 {
 	struct drover_fault_row row = { .target = "n1",
-		.explanation = "requests fail" };
-	struct fault_parts parts = { .server = "n1/ollama", .summary = "no" };
+		.explanation = "requests fail", .server = "n1/ollama",
+		.summary = "no" };
 	char key[24];
 	bool is_reported;
 
@@ -66,8 +65,7 @@ reports_again(enum fault_class class, const char *error, int hours)
 	row.id = ++fault.id;
 	str_set(row.device, sizeof(row.device), device);
 	str_set(row.diagnosis, sizeof(row.diagnosis), cause);
-	str_set(parts.known_error, sizeof(parts.known_error), error);
-	fault_parts_store(&row, &parts);
+	str_set(row.known_error, sizeof(row.known_error), error);
 	str_setf(key, sizeof(key), "%d", (int)row.id);
 	table_image_name(now.published, key, &row);
 	put(FAULT_STATE_ESCALATED);

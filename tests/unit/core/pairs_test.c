@@ -20,7 +20,6 @@
 #include "rules/plan.h"
 #include "rules/strategy.h"
 #include "tests/unit/suite.h"
-#include "text/stored/fault_parts.h"
 
 #define FIRST		1
 #define SECOND		2
@@ -120,8 +119,6 @@ open_fault(int id, const struct fault_kind *kind, int flags)
 static void
 publish(const struct row_fault *fault, int flags)
 {
-	static const struct fault_parts parts = { .summary = "no memory",
-		.server = "n1/ollama" };
 	const struct row_fault *cause = correlate_cause(state, fault);
 	struct drover_fault_row row = { .id = fault->id, .node = "n1",
 		.cause = cause == NULL ? 0 : cause->id,
@@ -133,7 +130,8 @@ publish(const struct row_fault *fault, int flags)
 	if (flags & SAME_DIAGNOSIS) {
 		COPY(row.diagnosis, "memory");
 		COPY(row.explanation, "no memory");
-		fault_parts_store(&row, &parts);
+		COPY(row.summary, "no memory");
+		COPY(row.server, "n1/ollama");
 	}
 	if (table_image_name(&image, fault->id == FIRST ? "1" : "2", &row) != 0)
 		abort();

@@ -18,7 +18,7 @@ static struct table_image tables[DROVER_TABLES];
 static struct report report;
 static struct reported reported;
 static struct report_stream telling;
-static const struct report_stream_link the_link = { NULL, "n2", 1 };
+static const struct report_stream_link the_link = { NULL, "n2", 1, false };
 static size_t waiting;		/* bytes queued on the link */
 static unsigned int frames;
 

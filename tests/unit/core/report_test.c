@@ -12,6 +12,7 @@
 
 #include "core/publish/publish.h"
 #include "core/publish/report.h"
+#include "lib/str.h"
 #include "shm/schema.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"
@@ -76,7 +77,7 @@ take_key(void)
 	int error = 0;
 
 	for (part = 0; part < parts && error == 0; part++) {
-		record = report_part(&report, part);
+		record = report_part(&report, part, false);
 		CU_ASSERT_PTR_NOT_NULL_FATAL(record);
 		error = reported_apply(&reported, record, record->bytes);
 		free(record);
@@ -144,14 +145,61 @@ leftovers_of_a_stream_are_skipped(void)
 	name_node("n1", 3);
 	CU_ASSERT_EQUAL_FATAL(report_capture(&report, tables, 1), 0);
 	CU_ASSERT(is_leftover(report_step(&report), false));
-	CU_ASSERT(is_leftover(report_part(&report, 0), true));
-	CU_ASSERT_FALSE(is_leftover(report_part(&report, 0), false));
-	CU_ASSERT_FALSE(is_leftover(report_schema(&report), true));
+	CU_ASSERT(is_leftover(report_part(&report, 0, false), true));
+	CU_ASSERT_FALSE(is_leftover(report_part(&report, 0, false), false));
+	CU_ASSERT_FALSE(is_leftover(report_schema(&report, false), true));
 
 	CU_ASSERT_EQUAL(take_key(), 0);
 	name_node("n1", 4);
 	CU_ASSERT_EQUAL_FATAL(report_capture(&report, tables, 1), 0);
 	CU_ASSERT_FALSE(is_leftover(report_step(&report), false));
+	end();
+}
+
+static void
+apply(struct flight_record *record)
+{
+	CU_ASSERT_PTR_NOT_NULL_FATAL(record);
+	CU_ASSERT_EQUAL(reported_apply(&reported, record, record->bytes), 0);
+	free(record);
+}
+
+static void
+name_fault(int64_t incident)
+{
+	struct drover_fault_row row = { .incident = incident, .change = "new" };
+
+	str_setf(row.summary, sizeof(row.summary), "%d", (int)incident);
+	CU_ASSERT_EQUAL(table_image_name(&tables[DROVER_TABLE_FAULT], "1",
+	    &row), 0);
+	CU_ASSERT_EQUAL_FATAL(report_capture(&report, tables, 1), 0);
+}
+
+static void
+narrow_receiver_gets_the_first_columns(void)
+{
+	const struct drover_fault_row *row;
+	struct flight_record *schema;
+	struct flight_image image;
+
+	begin();
+	name_fault(7);
+	free(report_step(&report));
+	schema = report_schema(&report, true);
+	CU_ASSERT_EQUAL_FATAL(flight_image_init(&image, flight_payload(schema),
+	    schema->payload_bytes), 0);
+	for (uint32_t i = 0; i < image.table_count; i++)
+		CU_ASSERT(image.tables[i].rows_max <=
+		    4096 * (2048 / image.tables[i].row_bytes));
+	flight_image_free(&image);
+	apply(schema);
+	apply(report_part(&report, 0, true));
+	name_fault(8);
+	apply(report_narrow_step(&report));
+	row = (const void *)flight_row(
+	    &reported.rows.tables[DROVER_TABLE_FAULT], 0);
+	CU_ASSERT_EQUAL(row->incident, 8);
+	CU_ASSERT_STRING_EQUAL(row->summary, "");
 	end();
 }
 
@@ -367,6 +415,8 @@ upgrade_leaves_no_stale_rows(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a narrow receiver gets the first columns",
+	    narrow_receiver_gets_the_first_columns },
 	{ "rows arrive as deltas", rows_arrive_as_deltas },
 	{ "an out-of-sequence delta is rejected",
 	    out_of_sequence_delta_rejected },

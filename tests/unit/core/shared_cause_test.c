@@ -16,7 +16,6 @@
 #include "rules/plan.h"
 #include "rules/strategy.h"
 #include "tests/unit/suite.h"
-#include "text/stored/fault_parts.h"
 
 #define FAULTS_MAX	8
 #define SERVER		"n1/ollama"
@@ -95,16 +94,14 @@ open_fault(int id, enum fault_class class, const char *target,
 static void
 diagnose(int id, const char *word, const char *error)
 {
-	struct fault_parts parts = { .server = "" };
-
 	if (strchr(faults[id].target, '/') == NULL)
-		COPY(parts.server, SERVER);
-	COPY(parts.quotation, error);
-	str_fmt(parts.summary, sizeof(parts.summary), "summary of %s", word);
+		COPY(rows[id].server, SERVER);
+	COPY(rows[id].quotation, error);
+	str_fmt(rows[id].summary, sizeof(rows[id].summary),
+	    "summary of %s", word);
 	COPY(rows[id].diagnosis, word);
 	str_fmt(rows[id].explanation, sizeof(rows[id].explanation),
 	    "the server says \"%s\"", error);
-	fault_parts_store(&rows[id], &parts);
 }
 
 static void
@@ -338,13 +335,12 @@ models_are_joined_by_their_errors(void)
 static void
 deaths_join_the_outage_that_they_cause(void)
 {
-	struct fault_parts parts = { .server = SERVER, .summary = "it exits",
-		.known_error = "runner_exited" };
-
 	begin();
 	open_fault(1, FAULT_REQUESTS_FAILING, "n1", "tiny");
 	diagnose(1, "error", "it exits");
-	fault_parts_store(&rows[1], &parts);
+	COPY(rows[1].summary, "it exits");
+	COPY(rows[1].known_error, "runner_exited");
+	COPY(rows[1].quotation, "");
 	CU_ASSERT_EQUAL(count_alerts(60), 1);
 	open_fault(2, FAULT_BACKEND_UNSTABLE, SERVER, "");
 	diagnose(2, "exit", "killed");

@@ -208,7 +208,54 @@ flight_records_pass_between_versions(void)
 	leave();
 }
 
+/* Hash the names, offsets and widths of the first columns of a table. */
+static uint32_t
+hash_columns(const struct segment_table *table, uint32_t count)
+{
+	const struct segment_column *column = table->columns;
+	uint32_t hash = 0;
+	char text[64];
+
+	for (; column < table->columns + count; column++) {
+		snprintf(text, sizeof(text), "%s:%u:%u ", column->name,
+		    column->offset, column->width);
+		for (const char *at = text; *at != '\0'; at++)
+			hash = hash * 31 + (unsigned char)*at;
+	}
+	return hash;
+}
+
+/* Compiled programs contain the numbers of tables and the layout of rows.h. */
+static void
+released_columns_keep_their_place(void)
+{
+	/* The number and hash of each table's columns in 0.18.0. */
+	static const uint32_t released[][2] = {
+		{ 108, 0x57a9cb6e }, { 7, 0x2bea017f }, { 53, 0xde8d0405 },
+		{ 41, 0xbdad8dc0 }, { 22, 0xc7f8f465 }, { 9, 0x460d2a5c },
+		{ 29, 0x9bac187e }, { 7, 0x4a081de7 }, { 5, 0x58be4753 },
+		{ 13, 0x8cf1968e }, { 32, 0xf2d18718 }, { 18, 0x219aeee1 },
+		{ 11, 0xb44db103 }, { 53, 0x275c66ee }, { 18, 0xad94c09a },
+		{ 11, 0x242cac40 }, { 28, 0xe3acb9be }, { 24, 0x69f1cb76 },
+		{ 28, 0x4dc3e9d6 }, { 18, 0xd1d5c7f9 }, { 8, 0x46097c46 },
+		{ 10, 0xbba0bf62 }, { 9, 0x0569cae7 }, { 19, 0xf90550ee },
+		{ 13, 0xb478babc }, { 3, 0xbffa0e91 }, { 8, 0x58231415 },
+		{ 3, 0x4690ed9e }, { 9, 0x94457ac9 }, { 108, 0xda8dc856 },
+		{ 15, 0x7b571924 }, { 11, 0x49df1ee2 }, { 7, 0x5cd1b2cd },
+		{ 9, 0xf21dad89 },
+	};
+	const struct segment_table *table = segment_core_schema.tables;
+
+	for (size_t i = 0; i < ARRAY_SIZE(released); i++, table++) {
+		CU_ASSERT_FATAL(table->column_count >= released[i][0]);
+		CU_ASSERT_EQUAL(hash_columns(table, released[i][0]),
+		    released[i][1]);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "released columns keep their place",
+	    released_columns_keep_their_place },
 	{ "snapshots span root blocks", snapshots_span_root_blocks },
 	{ "released tables stay in the first root block",
 	    released_tables_stay_in_first_root },

@@ -6,7 +6,6 @@
 #include "fixture.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "text/stored/fault_parts.h"
 
 #define GIB		(1024.0 * 1024 * 1024)
 #define AGO(seconds)	(FIXTURE_NOW_NS - (int64_t)((seconds) * 1e9))
@@ -253,10 +252,6 @@ add_finished(struct ui_data *data)
 static void
 add_fault(struct ui_data *data)
 {
-	struct fault_parts parts = {.server = "ollama", .quotation = LOAD_ERROR,
-		.change = "OLLAMA_NUM_PARALLEL changed from 1 to 300",
-		.summary = "the model cannot load since OLLAMA_NUM_PARALLEL "
-		"changed from 1 to 300"};
 	struct drover_fault_row fault = {.id = 11, .incident = 11, .plan = 12,
 		.class = "model.failing", .target = "n1/ollama", .node = "n1",
 		.device = GEMMA, .state = DROVER_FAULT_STATE_OPEN,
@@ -266,9 +261,12 @@ add_fault(struct ui_data *data)
 		.text = "4 requests in a row have failed",
 		.explanation = "the server logs \"" LOAD_ERROR "\" after "
 		"OLLAMA_NUM_PARALLEL changed from 1 to 300",
+		.server = "ollama", .quotation = LOAD_ERROR,
+		.change = "OLLAMA_NUM_PARALLEL changed from 1 to 300",
+		.summary = "the model cannot load since OLLAMA_NUM_PARALLEL "
+		"changed from 1 to 300",
 		.advice = "restore the setting, and restart the server"};
 
-	fault_parts_store(&fault, &parts);
 	model_add(data, DROVER_TABLE_FAULT, &fault);
 	ADD(PLAN, plan, .id = 12, .fault = 11, .strategy = "settings.restore",
 	    .class = "model.failing", .target = "n1/ollama", .node = "n1",

@@ -15,7 +15,6 @@
 #include "input/input.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"
-#include "text/stored/fault_parts.h"
 
 #define TEXT(field, ...)	snprintf(field, sizeof(field), __VA_ARGS__)
 #define SEE(text)		CU_ASSERT(is_shown(text))
@@ -195,23 +194,24 @@ CASE(killed_server, 3)
 
 CASE(one_entry_per_incident, 3)
 {
-	struct fault_parts parts = {.quotation = "n_seq_max must be <= 256",
-		.change = "a change", .summary = "the model cannot load since "
-		"OLLAMA_NUM_PARALLEL changed from 1 to 300"};
+	const char *quotation = "n_seq_max must be <= 256";
 	struct drover_plan_row other;
 
-	add_fault("requests.failing", "n3", parts.quotation, NULL);
+	add_fault("requests.failing", "n3", quotation, NULL);
 	ROW(fault, FAULT, 0)->id = 10;
-	add_fault("model.failing", "n3/ollama", parts.quotation,
+	add_fault("model.failing", "n3/ollama", quotation,
 	    "settings.restore");
 	for (uint32_t i = 0; i < 2; i++) {
 		struct drover_fault_row *row = ROW(fault, FAULT, i);
 
 		row->incident = 11;
 		TEXT(row->device, "mistral:7b");
-		TEXT(row->explanation, "%s after a change", parts.quotation);
+		TEXT(row->explanation, "%s after a change", quotation);
 		TEXT(row->advice, "restore the setting");
-		fault_parts_store(row, &parts);
+		TEXT(row->quotation, "%s", quotation);
+		TEXT(row->change, "a change");
+		TEXT(row->summary, "the model cannot load since "
+		    "OLLAMA_NUM_PARALLEL changed from 1 to 300");
 	}
 	fail_mistral();
 	refresh();
