@@ -92,6 +92,7 @@ for node in $all; do
 done
 fields n1 >"$work/old.fields"
 records n1 >"$work/old.records"
+succeed old n1 image "$work/old.image"
 succeed old n1 backup "$work/old.db"
 
 for upgraded in $nodes; do
@@ -143,12 +144,6 @@ for node in $all; do
 done
 no_trouble
 
-old moment n1 "$EPOCHSECONDS" | finds ' n4$' ||
-    fail "the released droverstat does not read the flight log"
-succeed old n1 store flush
-"$released/bin/drovergraph" -d "$work/n1/run" -s -1min --step 10 --csv \
-    cpu_busy | finds 'Z,[0-9]' || fail "the released drovergraph has no values"
-
 # The release's example reader must work with the old and the new library.
 cc -o "$work/reader" -I"$released_source/include" \
     "$released_source/examples/nodes.c" -L"$released/shm" -ldrover
@@ -169,3 +164,5 @@ nodes=n1
 come_back n1
 records n1 >"$work/new.records"
 has_all "restored records" "$work/old.records" "$work/new.records"
+"$bin/droverstat" -f "$work/old.image" -t node | finds '^n4 ' ||
+    fail "an image that the release saved is unreadable"

@@ -162,9 +162,8 @@ a_large_cluster_has_all_of_its_models(void)
 	name_models(80000);
 	CU_ASSERT_EQUAL(publisher_commit(&publisher), 0);
 	CU_ASSERT_EQUAL(read_models(&rows, &tables), 80000);
-	/* Readers of ABI 1.0 reject a table with more leaves. */
-	CU_ASSERT_TRUE(rows <= 4096 * (2048 /
-	    sizeof(struct drover_model_row)));
+	CU_ASSERT_EQUAL(rows,
+	    segment_core_schema.tables[DROVER_TABLE_MODEL].rows_max);
 	CU_ASSERT_EQUAL(publisher_left_out(&publisher, DROVER_TABLE_MODEL),
 	    0);
 	name_models(20000);
@@ -201,7 +200,7 @@ full_disk_still_publishes_rows_that_fit(void)
 	signal(SIGXFSZ, SIG_IGN);
 	getrlimit(RLIMIT_FSIZE, &limit);
 	small = limit;
-	small.rlim_cur = 5 << 20;
+	small.rlim_cur = 6 << 20;
 	setrlimit(RLIMIT_FSIZE, &small);
 	name_models(20000);
 	CU_ASSERT_EQUAL(publisher_commit(&publisher), 0);

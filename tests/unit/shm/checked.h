@@ -1,7 +1,7 @@
 /*
  * A self-checking table for detecting torn reads.  The contents of a row are
  * derived from its slot and the round in which it was written, and row 0 holds
- * the sum of the rounds.  Rows are 512 bytes, four to a leaf.
+ * the sum of the rounds.  Rows are 512 bytes, eight to a leaf.
  */
 #ifndef DROVER_TESTS_SHM_CHECKED_H
 #define DROVER_TESTS_SHM_CHECKED_H
@@ -11,7 +11,7 @@
 
 #include "tests/unit/shm/toy.h"
 
-#define CHECKED_ROWS	96u
+#define CHECKED_ROWS	192u
 
 struct checked_writer {
 	struct segment_writer	*writer;

@@ -17,7 +17,7 @@
 #include "tests/unit/shm/checked.h"
 #include "tests/unit/suite.h"
 
-#define POOL_BYTES	(96u * 1024)
+#define POOL_BYTES	(192u * 1024)
 #define KILLS		150
 
 /* State that the test processes share outside the segment. */

@@ -18,7 +18,7 @@
 #include "tests/unit/shm/walk.h"
 #include "tests/unit/suite.h"
 
-#define POOL_BYTES	(96u * 1024)
+#define POOL_BYTES	(192u * 1024)
 #define DAMAGES		4000
 
 static unsigned char *image;

@@ -28,7 +28,7 @@
 
 #define READERS_MAX	16
 #define CORES		2
-#define POOL_BYTES	(96u * 1024)
+#define POOL_BYTES	(192u * 1024)
 
 struct counts {
 	_Alignas(128) uint64_t	reads;	/* rows read from valid snapshots */

@@ -109,7 +109,7 @@ threads_on_one_mapping_agree(void)
 	int i;
 
 	CU_ASSERT_FATAL(toy_enter()[0] != '\0');
-	writer = toy_writer(96 * 1024);
+	writer = toy_writer(192 * 1024);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(writer);
 	CU_ASSERT_EQUAL(checked_begin(&checked, writer), 0);
 	memset(outcomes, 0, sizeof(outcomes));

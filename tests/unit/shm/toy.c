@@ -42,7 +42,7 @@ static const struct segment_table tables[] = {
 	    sizeof(struct toy_small), TOY_SMALL_MAX },
 	{ "middle", "rows of 512 B", words_columns, COUNT(words_columns),
 	    sizeof(struct toy_middle), TOY_MIDDLE_MAX },
-	{ "large", "rows of 2048 B", words_columns, COUNT(words_columns),
+	{ "large", "rows of 4096 B", words_columns, COUNT(words_columns),
 	    sizeof(struct toy_large), TOY_LARGE_MAX }
 };
 

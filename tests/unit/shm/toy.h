@@ -1,6 +1,6 @@
 /*
  * Fixture for the segment tests: a scratch directory and a small schema with
- * rows of 64, 512 and 2048 bytes.
+ * rows of 64, 512 and 4096 bytes.
  */
 #ifndef DROVER_TESTS_SHM_TOY_H
 #define DROVER_TESTS_SHM_TOY_H
@@ -27,7 +27,7 @@ struct toy_middle {
 
 struct toy_large {
 	struct drover_row_header header;
-	uint64_t	words[255];
+	uint64_t	words[511];
 };
 
 #define TOY_SMALL_MAX	4096

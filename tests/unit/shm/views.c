@@ -123,7 +123,7 @@ a_refresh_copies_only_what_changed(void)
 	    CHECKED_ROWS, memory, size - 1), -EINVAL);
 	CU_ASSERT_EQUAL(drover_cache_init(&cache, segment, TOY_MIDDLE,
 	    CHECKED_ROWS, memory, size), 0);
-	CU_ASSERT_EQUAL(drover_cache_refresh(&cache), CHECKED_ROWS / 4);
+	CU_ASSERT_EQUAL(drover_cache_refresh(&cache), CHECKED_ROWS / 8);
 	CU_ASSERT_EQUAL(cache.used, CHECKED_ROWS);
 	CU_ASSERT_TRUE(checked_sound((void *)cache.rows, cache.used));
 	CU_ASSERT_EQUAL(drover_cache_refresh(&cache), 0);
