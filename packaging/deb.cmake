@@ -44,6 +44,8 @@ set(CPACK_DEBIAN_DROVER_PACKAGE_SHLIBDEPS ON)
 # Creating the users and directories needs systemd or its standalone tools.
 set(CPACK_DEBIAN_DROVER_PACKAGE_DEPENDS
 	"systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
+# An older library cannot read segments of ABI 2.
+set(CPACK_DEBIAN_DROVER_PACKAGE_BREAKS "libdrover1 (<< 0.19.0)")
 # Messages refer to man(1), which the package mandoc does not provide.
 set(CPACK_DEBIAN_DROVER_PACKAGE_RECOMMENDS "man-db, mandoc, nftables")
 set(CPACK_DEBIAN_DROVER_PACKAGE_CONTROL_EXTRA

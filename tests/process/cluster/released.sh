@@ -144,14 +144,12 @@ for node in $all; do
 done
 no_trouble
 
-# The release's example reader must work with the old and the new library.
+# The release's example must work with the new library, without a rebuild.
 cc -o "$work/reader" -I"$released_source/include" \
     "$released_source/examples/nodes.c" -L"$released/shm" -ldrover
-for library in "$released/shm" "$DROVER_BUILD/shm"; do
-	LD_LIBRARY_PATH=$library "$work/reader" "$work/n1/run" >"$work/out" &&
-	    [ "$(grep -c '^n[1-4] ' "$work/out")" -eq 4 ] ||
-	    fail "the reader with $library: $(cat "$work/out")"
-done
+LD_LIBRARY_PATH=$DROVER_BUILD/shm "$work/reader" "$work/n1/run" >"$work/out" &&
+    [ "$(grep -c '^n[1-4] ' "$work/out")" -eq 4 ] ||
+    fail "the release's reader: $(cat "$work/out")"
 
 # The new version must restore a backup that the release made.
 for node in $all; do
@@ -164,5 +162,5 @@ nodes=n1
 come_back n1
 records n1 >"$work/new.records"
 has_all "restored records" "$work/old.records" "$work/new.records"
-"$bin/droverstat" -f "$work/old.image" -t node | finds '^n4 ' ||
+"$bin/droverstat" -i "$work/old.image" -t node | finds '^n4 ' ||
     fail "an image that the release saved is unreadable"
