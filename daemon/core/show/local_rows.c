@@ -381,7 +381,6 @@ fill_route_health(struct core *core)
 		    row->model) ? DROVER_HEALTH_HUNG : DROVER_HEALTH_OK;
 }
 
-/* The route table's row has no space for this column. */
 static void
 fill_blamed(struct core *core)
 {

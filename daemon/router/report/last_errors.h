@@ -1,6 +1,6 @@
 /*
- * Keeps the last error of each replica for the table "progress", because a
- * request's row has no space for its facts.  Main thread only.
+ * Keeps the last error of each replica for the table "progress".  Main thread
+ * only.
  */
 #ifndef DROVER_ROUTER_LAST_ERRORS_H
 #define DROVER_ROUTER_LAST_ERRORS_H

@@ -91,6 +91,8 @@ programs_are_anonymous(void)
 	becomes("fault", "text", "slow; trainer", "slow; program2");
 	scrub_begin(false);
 	becomes("fault", "text", cases[0][0], cases[0][0]);
+	becomes("fault", "quotation", "cannot parse my private diary",
+	    "[removed]");
 }
 
 static void
