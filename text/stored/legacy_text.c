@@ -374,32 +374,6 @@ read_bench(const char *at, struct measurements *set)
 	return set->has[MEASUREMENT_OUTPUT];
 }
 
-void
-legacy_format_bench(char *text, size_t size, const struct measurements *set)
-{
-	size_t output = MIN((size_t)set->value[MEASUREMENT_OUTPUT],
-	    ARRAY_SIZE(bench_outputs) - 1);
-	int64_t unit, hundredths;
-	size_t length = 0, i;
-	char gpu[32] = "";
-
-	for (i = 0; i < ARRAY_SIZE(bench_figures); i++) {
-		unit = bench_figures[i].scale / 100;
-		hundredths = (set->value[bench_figures[i].key] + unit / 2) /
-		    unit;
-		stored_format(text + length, size - length,
-		    "%s%" PRId64 ".%02d", bench_figures[i].label,
-		    hundredths / 100, (int)(hundredths % 100));
-		length = strlen(text);
-	}
-	if (set->has[MEASUREMENT_GPU])
-		stored_format(gpu, sizeof(gpu), ", GPU %" PRId64 "%%",
-		    set->value[MEASUREMENT_GPU]);
-	stored_format(text + length, size - length, "%s%s%s%s",
-	    bench_outputs[output], gpu,
-	    set->version[0] != '\0' ? ", version " : "", set->version);
-}
-
 static struct measurements
 parse_drill(const char *result)
 {
@@ -480,21 +454,6 @@ legacy_parse_delivery(const char *text)
 		if (strcmp(at, severity_word(severity)) == 0)
 			delivery.severity = severity;
 	return delivery;
-}
-
-void
-legacy_format_delivery(char *text, size_t size,
-    const struct notice_delivery *delivery)
-{
-	char plan[24] = "", severity[24] = "";
-
-	if (delivery->plan != 0)
-		stored_format(plan, sizeof(plan), " P%" PRId64, delivery->plan);
-	if (delivery->severity >= 0)
-		stored_format(severity, sizeof(severity), " as %s",
-		    severity_word(delivery->severity));
-	stored_format(text, size, "%s%s%s%s", delivery->receiver,
-	    delivery_words[delivery->kind], plan, severity);
 }
 
 enum drover_request_outcome

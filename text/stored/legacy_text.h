@@ -49,17 +49,15 @@ struct step_input legacy_parse_argument(const char *operation,
 	    const char *argument);
 void	legacy_format_argument(char *text, size_t size, const char *operation,
 	    const struct step_input *input);
-/* Parse the figures in the result of a benchmark or of a drill's step. */
+/*
+ * Parse the figures in the result of a benchmark or of a drill's step.  A hook
+ * that replaces such a step can also report its figures in this way.
+ */
 struct measurements legacy_parse_result(const char *operation,
 	    const char *result);
-/* Format the result of a benchmark, which an older leader parses. */
-void	legacy_format_bench(char *text, size_t size,
-	    const struct measurements *set);
 
-/* Convert a delivery from and to its audit text: "night: open P9 as major". */
+/* Parse the audit text of a delivery: "night: open P9 as major". */
 struct notice_delivery legacy_parse_delivery(const char *text);
-void	legacy_format_delivery(char *text, size_t size,
-	    const struct notice_delivery *delivery);
 
 /* Return a request's outcome.  If it is unrecorded, derive it from "why". */
 enum drover_request_outcome legacy_request_outcome(unsigned int outcome,

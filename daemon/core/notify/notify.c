@@ -14,7 +14,7 @@
 #include "rules/kind.h"
 #include "rules/line.h"
 #include "rules/typed.h"
-#include "text/stored/legacy_text.h"
+#include "text/fault_text.h"
 
 /* First retry delay; doubled after each failure. */
 #define FIRST_WAIT_MS	((uint64_t)policy_time(5000))
@@ -139,6 +139,14 @@ static void
 propose_record(const struct receiver *receiver, int64_t fault,
     struct notice_delivery *delivery)
 {
+	static const char *const words[] = {
+		[DELIVERY_NONE] = "",
+		[DELIVERY_PENDING] = " pending",
+		[DELIVERY_OPEN] = ": open",
+		[DELIVERY_PLAN] = ": plan",
+		[DELIVERY_AGAIN] = ": again",
+		[DELIVERY_OVER] = ": over",
+	};
 	struct notifier *notify = receiver->notify;
 	char request[ENTRY_NAME_MAX + 1], text[128];
 	struct entry entry = { .kind = ENTRY_NOTICE_SENT, .request = request };
@@ -147,7 +155,13 @@ propose_record(const struct receiver *receiver, int64_t fault,
 	    (int)getpid(), ++notify->proposals);
 	str_set(delivery->receiver, sizeof(delivery->receiver),
 	    receiver->entry.name);
-	legacy_format_delivery(text, sizeof(text), delivery);
+	str_fmt(text, sizeof(text), "%s%s", delivery->receiver,
+	    words[delivery->kind]);
+	if (delivery->plan != 0)
+		str_add(text, sizeof(text), " P%" PRId64, delivery->plan);
+	if (delivery->severity >= 0)
+		str_add(text, sizeof(text), " as %s",
+		    severity_word(delivery->severity));
 	typed_add_delivery(&entry, delivery);
 	(void)entry_add_number(&entry, ARGUMENT_ID, fault);
 	(void)entry_add_text(&entry, ARGUMENT_TEXT, text);

@@ -15,9 +15,9 @@
 #include "lib/time_scale.h"
 #include "plan/trial.h"
 #include "replica/model_name.h"
+#include "rules/line.h"
 #include "rules/plan.h"
 #include "rules/target.h"
-#include "text/stored/legacy_text.h"
 
 /*
  * Requests are repeated for a whole window, so that even a small model is
@@ -216,6 +216,27 @@ read_gpu_share(struct bench_run *run)
 	json_decref(response);
 }
 
+static void
+describe_result(const struct bench *bench, char text[BENCH_TEXT_BYTES])
+{
+	const double *value = bench->value, *noise = bench->noise;
+
+	str_fmt(text, BENCH_TEXT_BYTES, "first token %.2f ms +-%.2f%%, "
+	    "prompt %.2f tok/s +-%.2f%%, generation %.2f tok/s +-%.2f%%, "
+	    "output %s",
+	    value[BENCH_FIRST_TOKEN], 100 * noise[BENCH_FIRST_TOKEN],
+	    value[BENCH_PROMPT], 100 * noise[BENCH_PROMPT],
+	    value[BENCH_GENERATION], 100 * noise[BENCH_GENERATION],
+	    bench_output_words[bench->output]);
+	if (bench->gpu_percent >= 0)
+		str_add(text, BENCH_TEXT_BYTES, ", GPU %d%%",
+		    bench->gpu_percent);
+	if (bench->version[0] != '\0')
+		str_add(text, BENCH_TEXT_BYTES, ", version %s", bench->version);
+	/* The version comes from the server. */
+	line_make(text);
+}
+
 int
 model_bench(const struct step_context *asked)
 {
@@ -242,6 +263,6 @@ model_bench(const struct step_context *asked)
 		read_gpu_share(&run);
 	figures = bench_to_measurements(&run.result);
 	builtin_measure(&figures);
-	legacy_format_bench(text, sizeof(text), &figures);
+	describe_result(&run.result, text);
 	return builtin_report(STEP_CODE_DONE, "%s", text);
 }

@@ -37,9 +37,13 @@ uniform(void)
 static void
 bench_format(const struct bench *bench, char text[BENCH_TEXT_BYTES])
 {
-	struct measurements set = bench_to_measurements(bench);
-
-	legacy_format_bench(text, BENCH_TEXT_BYTES, &set);
+	snprintf(text, BENCH_TEXT_BYTES, "first token %.2f ms +-%.2f%%, "
+	    "prompt %.2f tok/s +-%.2f%%, generation %.2f tok/s +-%.2f%%, "
+	    "output %s, GPU %d%%, version %s", bench->value[0],
+	    100 * bench->noise[0], bench->value[1], 100 * bench->noise[1],
+	    bench->value[2], 100 * bench->noise[2],
+	    bench_output_words[bench->output], bench->gpu_percent,
+	    bench->version);
 }
 
 static bool
