@@ -2,7 +2,6 @@
 #include "effector/hook.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "plan/offer.h"
 #include "process/child.h"
 #include "process/config_copy.h"
 #include "rules/plan.h"
@@ -112,7 +111,7 @@ builtin_report(int code, const char *format, ...)
 /*
  * Runs one operation, or its probe, in a separate process:
  *	drover-effector --act|--probe STATE CONFIGURATION|- OP NODE
- *	    PLAN.STEP.ATTEMPT TOKEN TARGET ARGUMENT STARTED_MS
+ *	    PLAN.STEP.ATTEMPT TOKEN TARGET OPERAND STARTED_MS [FLAGS NUMBER]
  *
  * An operator's hook takes precedence over a built-in operation.  The last
  * line of output is the result text, and the exit status is an enum step_code.
@@ -127,8 +126,10 @@ enum {
 	ACT_ID,
 	ACT_TOKEN,
 	ACT_TARGET,
-	ACT_ARGUMENT,
-	ACT_STARTED
+	ACT_OPERAND,
+	ACT_STARTED,
+	ACT_FLAGS,
+	ACT_NUMBER
 };
 
 struct config *
@@ -241,39 +242,52 @@ find_hook(const char *op, const struct config *config, bool probe, char *path,
 	    size, why);
 }
 
-/*
- * Strip the parts of the argument that only built-in operations use: the
- * models to reload after a restart, the mode of an unload or pull, and the
- * digest of an offer.  They are not part of the hook interface.
- */
-static char *
-argument_of(char **argv, struct step_input *input)
+static struct step_input
+read_input(char **argv)
 {
-	int64_t offer;
+	struct step_input input = { .flags = 0 };
+
+	if (str_copy(input.operand, sizeof(input.operand),
+	    argv[ACT_OPERAND]) != 0)
+		exit(CHILD_EXIT_USAGE);
+	if (argv[ACT_FLAGS] != NULL) {
+		input.flags = strtoll(argv[ACT_FLAGS], NULL, 10);
+		input.number = strtoll(argv[ACT_NUMBER], NULL, 10);
+	}
+	return input;
+}
+
+/*
+ * Format the argument without the parts that only built-in operations use: the
+ * models to reload after a restart, the mode of an unload, and the digest of an
+ * offer.  They are not part of the hook interface.
+ */
+static void
+format_hook_argument(char **argv, char *text, size_t size)
+{
+	struct step_input input = read_input(argv);
 
 	if (strcmp(argv[ACT_OP], "backend.restart") == 0)
-		return (char *)"";
-	if (strcmp(argv[ACT_OP], "model.unload") == 0 ||
-	    strcmp(argv[ACT_OP], "model.pull") == 0)
-		return input->operand;
-	if (strcmp(argv[ACT_OP], "settings.restore") == 0 ||
-	    strcmp(argv[ACT_OP], "disk.clean") == 0)
-		return (char *)terms_parse_offer(input->operand, &offer);
-	return argv[ACT_ARGUMENT];
+		text[0] = '\0';
+	else if (strcmp(argv[ACT_OP], "model.unload") == 0 ||
+	    strcmp(argv[ACT_OP], "settings.restore") == 0)
+		str_set(text, size, input.operand);
+	else
+		legacy_format_argument(text, size, argv[ACT_OP], &input);
 }
 
 static void
 run_hook(char **argv, char *path)
 {
-	struct step_input input = legacy_parse_argument(argv[ACT_OP],
-	    argv[ACT_ARGUMENT]);
+	char argument[sizeof(((struct row_step *)NULL)->argument)];
 	char *words[] = { path, argv[ACT_NODE], argv[ACT_ID], argv[ACT_TOKEN],
-		argv[ACT_TARGET], argument_of(argv, &input), NULL };
+		argv[ACT_TARGET], argument, NULL };
 	const struct rlimit none = { 0, 0 };
 	/* From a probe, a refusal means that the operation had no effect. */
 	int failure = strcmp(argv[ACT_HOW], "--probe") == 0 ?
 	    STEP_CODE_UNKNOWN : STEP_CODE_REFUSED;
 
+	format_hook_argument(argv, argument, sizeof(argument));
 	(void)umask(077);
 	(void)setrlimit(RLIMIT_CORE, &none);
 	if (clearenv() != 0 ||
@@ -282,7 +296,7 @@ run_hook(char **argv, char *path)
 	    setenv("DROVER_OP", argv[ACT_OP], 1) != 0 ||
 	    setenv("DROVER_NODE", argv[ACT_NODE], 1) != 0 ||
 	    setenv("DROVER_TARGET", argv[ACT_TARGET], 1) != 0 ||
-	    setenv("DROVER_ARGUMENT", words[5], 1) != 0 ||
+	    setenv("DROVER_ARGUMENT", argument, 1) != 0 ||
 	    chdir("/") != 0)
 		exit(builtin_report(failure, "%s", strerror(errno)));
 	execv(path, words);
@@ -295,7 +309,7 @@ restart_by_hook(char **argv, const struct config *config, char *path)
 {
 	const struct step_context asked = { .config = config,
 		.state_directory = argv[ACT_STATE],
-		.target = argv[ACT_TARGET], .argument = argv[ACT_ARGUMENT] };
+		.target = argv[ACT_TARGET], .argument = argv[ACT_OPERAND] };
 	pid_t pid = fork();
 	int status;
 
@@ -320,8 +334,7 @@ run_builtin(char **argv, const struct config *config, bool probe,
 	const struct builtin *builtin = builtin_find(argv[ACT_OP]);
 	builtin_function *function = builtin == NULL ? NULL :
 	    probe ? builtin->probe : builtin->action;
-	struct step_input input = legacy_parse_argument(argv[ACT_OP],
-	    argv[ACT_ARGUMENT]);
+	struct step_input input = read_input(argv);
 	char directory[PLACE_BYTES], logs[PLACE_BYTES];
 	struct step_context asked = { .config = config,
 		.directory = directory, .logs = logs,
@@ -357,7 +370,7 @@ act_main(int argc, char **argv)
 	bool probe, uses_copy;
 	int error;
 
-	if (argc != ACT_ARGUMENTS)
+	if (argc != ACT_ARGUMENTS && argc != ACT_FLAGS)
 		exit(CHILD_EXIT_USAGE);
 	ask_hide_secrets(argv[ACT_STATE]);
 	probe = strcmp(argv[ACT_HOW], "--probe") == 0;

@@ -162,7 +162,7 @@ bool	drill_resume(const char *directory);
 void	drill_await_cleanup(void);
 
 /* See act_main() in builtin.c. */
-#define ACT_ARGUMENTS	11
+#define ACT_ARGUMENTS	13
 #define ACT_COPY_FD	3
 #define ACT_RUNTIME_ENVIRONMENT	"DROVER_RUNTIME_DIRECTORY"
 

@@ -226,12 +226,12 @@ spawn(struct effect *effect, int64_t started_ms)
 {
 	const struct effector_message *message = &effect->message;
 	const struct child_options *child = effect->setup->options;
-	char id[96], token[24], started[24];
+	char id[96], token[24], started[24], flags[24], number[24];
 	const char *words[ACT_ARGUMENTS + 1] = { "drover-effector",
 		effect->probe ? "--probe" : "--act", child->state_directory,
 		child->configuration == NULL ? "-" : child->configuration,
 		message->op, message->node, id, token, message->target,
-		message->argument, started };
+		message->input.operand, started, flags, number };
 	int copy = act_saved_configuration();
 	uv_stdio_container_t streams[] = {
 		{ .flags = UV_IGNORE },
@@ -250,6 +250,8 @@ spawn(struct effect *effect, int64_t started_ms)
 	    message->plan, message->step, message->attempt);
 	str_setf(token, sizeof(token), "%" PRId64, message->token);
 	str_setf(started, sizeof(started), "%" PRId64, started_ms);
+	str_setf(flags, sizeof(flags), "%" PRId64, message->input.flags);
+	str_setf(number, sizeof(number), "%" PRId64, message->input.number);
 	return uv_spawn(effect->setup->loop, &effect->process, &options);
 }
 

@@ -5,6 +5,7 @@
 
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "text/stored/legacy_text.h"
 
 static const char *const types[EFFECTOR_MESSAGES] = {
 	"dispatch", "begun", "refused", "ack", "probe", "begin", "result",
@@ -27,12 +28,27 @@ effector_message_same(const struct effector_message *left,
 	    left->attempt == right->attempt && left->token == right->token;
 }
 
+/*
+ * A core or effector of RELEASE_PREVIOUS reads only this form of the input.
+ * Returns NULL if it was cut within a character.
+ */
+static json_t *
+encode_argument(const struct effector_message *message)
+{
+	char argument[sizeof(message->input.operand)];
+
+	legacy_format_argument(argument, sizeof(argument), message->op,
+	    &message->input);
+	return json_string(argument);
+}
+
 int
 effector_message_write(const struct effector_message *message, char *line,
     size_t size)
 {
 	json_t *object = json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:I, "
-	    "s:s, s:s, s:s, s:s, s:s, s:s*}", "type", types[message->type],
+	    "s:s, s:s, s:s, s:s, s:I, s:I, s:o*, s:s, s:s*}",
+	    "type", types[message->type],
 	    "plan", (json_int_t)message->plan,
 	    "step", (json_int_t)message->step,
 	    "attempt", (json_int_t)message->attempt,
@@ -40,7 +56,10 @@ effector_message_write(const struct effector_message *message, char *line,
 	    "timeout_ms", (json_int_t)message->timeout_ms,
 	    "code", (json_int_t)message->code, "op", message->op,
 	    "node", message->node, "target", message->target,
-	    "argument", message->argument, "text", message->text,
+	    "operand", message->input.operand,
+	    "flags", (json_int_t)message->input.flags,
+	    "number", (json_int_t)message->input.number,
+	    "argument", encode_argument(message), "text", message->text,
 	    "measurements",
 	    message->measurements[0] != '\0' ? message->measurements : NULL);
 	size_t length;
@@ -72,6 +91,24 @@ read_number(const json_t *object, const char *member, int64_t *to)
 	return json_is_integer(json_object_get(object, member));
 }
 
+static bool
+read_input(const json_t *object, const char *op, struct step_input *to)
+{
+	char argument[sizeof(to->operand)];
+
+	if (json_object_get(object, "operand") != NULL)
+		return read_number(object, "flags", &to->flags) &&
+		    read_number(object, "number", &to->number) &&
+		    read_text(object, "operand", to->operand,
+		    sizeof(to->operand));
+	/* This is from a stored journal, or from RELEASE_PREVIOUS. */
+	if (!read_text(object, "argument", argument, sizeof(argument)))
+		return false;
+	*to = legacy_parse_argument(op, argument);
+	legacy_parse_offer(op, to);
+	return true;
+}
+
 int
 effector_message_read(struct effector_message *to, const char *line,
     size_t length)
@@ -93,7 +130,7 @@ effector_message_read(struct effector_message *to, const char *line,
 	    read_text(object, "op", to->op, sizeof(to->op)) &&
 	    read_text(object, "node", to->node, sizeof(to->node)) &&
 	    read_text(object, "target", to->target, sizeof(to->target)) &&
-	    read_text(object, "argument", to->argument, sizeof(to->argument)) &&
+	    read_input(object, to->op, &to->input) &&
 	    read_text(object, "text", to->text, sizeof(to->text));
 	if (!read_text(object, "measurements", to->measurements,
 	    sizeof(to->measurements)))

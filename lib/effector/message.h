@@ -16,8 +16,8 @@
  *	PROBED  code and text of a probe
  *
  * From the leader to a core:
- *	CANARY  send a canary to the target, for the model in "argument" if that
- *	        is set, and publish the result
+ *	CANARY  send a canary to the target, for the model in the operand if
+ *	        that is set, and publish the result
  *
  * From a core to its effector:
  *	TASK  stop or start a backend without a plan, and send one RESULT
@@ -33,6 +33,7 @@
 #include <stdint.h>
 
 #include "text/stored/measurements.h"
+#include "text/stored/typed_values.h"
 
 #define EFFECTOR_SOCKET		"effector.sock"
 #define EFFECTOR_LINE_MAX	4096
@@ -68,7 +69,7 @@ struct effector_message {
 	char				 op[33];
 	char				 node[65];
 	char				 target[65];
-	char				 argument[257];
+	struct step_input		 input;
 	char				 text[257];
 	/* The encoded figures of a result. */
 	char				 measurements[MEASUREMENTS_BYTES];

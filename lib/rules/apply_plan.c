@@ -134,9 +134,10 @@ static int
 parse_steps(struct plan_work *work)
 {
 	struct applying *applying = work->applying;
+	const char *text = entry_text(applying->entry, ARGUMENT_STEPS);
 	size_t i;
 
-	if (plan_text_read(entry_text(applying->entry, ARGUMENT_STEPS),
+	if (plan_text_read(text, state_meta(applying->state)->feature_level,
 	    work->steps, &work->count) != 0 || work->count == 0)
 		return refuse(applying, REPLY_BAD_FIELD, "steps", 0, 0);
 	for (i = 0; i < work->count; i++)
@@ -151,8 +152,7 @@ parse_steps(struct plan_work *work)
 		put_text(work->plan.node, work->steps[0].node);
 		put_text(work->plan.target, work->steps[0].target);
 	}
-	if (plan_hash(&work->plan, work->steps, work->count,
-	    work->plan.hash) != 0)
+	if (plan_hash(&work->plan, text, work->plan.hash) != 0)
 		applying->error = -ENOMEM;
 	return REPLY_OK;
 }

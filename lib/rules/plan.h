@@ -195,11 +195,12 @@ const struct guard_kind *guard_at(size_t i);
 
 /*
  * Set the operand, flags and number of a step that has its operation.  Also
- * encode them in its argument, which is what approvals cover and what effectors
- * of every version receive (typed.c).
+ * format them as its argument, for people and hooks (typed.c).
  */
 void	step_set_input(struct row_step *step, const char *operand,
 	    int64_t flags, int64_t number);
+/* Return the input with which the step is executed. */
+struct step_input step_get_input(const struct row_step *step);
 
 /* plan_text.c */
 
@@ -208,15 +209,16 @@ void	step_set_input(struct row_step *step, const char *operand,
 
 /*
  * Parse a line into steps in the waiting state, with other fields zeroed.
- * Returns 0, or -EPROTO if the line is invalid or not in canonical form.
+ * Returns 0, or -EPROTO if the line is invalid at this feature level or not in
+ * canonical form.
  */
-int	plan_text_read(const char *text, struct row_step
-	    steps[PLAN_STEPS_MAX], size_t *count);
+int	plan_text_read(const char *text, int64_t level,
+	    struct row_step steps[PLAN_STEPS_MAX], size_t *count);
 /* Format steps as a line.  Returns 0, or -ENOSPC if text is too small. */
 int	plan_text_write(const struct row_step *steps, size_t count,
-	    char *text, size_t size);
-/* Compute the SHA-256 of the strategy, fault, target, device and steps. */
-int	plan_hash(const struct row_plan *plan, const struct row_step *steps,
-	    size_t count, char hash[DIGEST_TEXT]);
+	    int64_t level, char *text, size_t size);
+/* Compute the SHA-256 of the strategy, fault, target, device and line. */
+int	plan_hash(const struct row_plan *plan, const char *text,
+	    char hash[DIGEST_TEXT]);
 
 #endif

@@ -292,6 +292,19 @@ step_set_input(struct row_step *step, const char *operand, int64_t flags,
 	    operation_name(step), &input);
 }
 
+struct step_input
+step_get_input(const struct row_step *step)
+{
+	struct step_input input = { .flags = step->flags,
+		.number = step->number };
+
+	put_text(input.operand, step->operand);
+	/* A row that was parsed from its argument has no separate digest. */
+	if (strcmp(step->operand, step->argument) == 0)
+		legacy_parse_offer(operation_name(step), &input);
+	return input;
+}
+
 static void
 upgrade_argument(struct row_step *step)
 {

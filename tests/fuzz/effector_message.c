@@ -22,13 +22,16 @@ relay_message(void *context, const struct effector_message *message)
 	REQUIRE(message->type < EFFECTOR_MESSAGES);
 	REQUIRE(IS_TERMINATED(message->op) && IS_TERMINATED(message->node) &&
 	    IS_TERMINATED(message->target) && IS_TERMINATED(message->text) &&
-	    IS_TERMINATED(message->argument) &&
+	    IS_TERMINATED(message->input.operand) &&
 	    IS_TERMINATED(message->measurements));
 	length = effector_message_write(message, line, sizeof(line));
 	REQUIRE(length > 0 && strchr(line, '\n') == line + length - 1);
 	REQUIRE(effector_message_read(&again, line, (size_t)length - 1) == 0);
 	REQUIRE(again.type == message->type &&
 	    effector_message_same(&again, message));
+	REQUIRE(strcmp(again.input.operand, message->input.operand) == 0 &&
+	    again.input.flags == message->input.flags &&
+	    again.input.number == message->input.number);
 	REQUIRE(effector_message_write(&again, second, (size_t)length + 1) ==
 	    length && strcmp(second, line) == 0);
 	REQUIRE(effector_message_write(&again, second, (size_t)length) ==

@@ -19,6 +19,7 @@
 #define SHUTDOWN	"droverd stops"
 #define REMOVED		" was removed from the cluster"
 #define IN_EPOCH	" in epoch "
+#define OFFER		"offer="
 #define CUT_OFF		"cut off"
 #define STOPPED		"droverd was stopped"
 #define ASLEEP		"suspended while idle; Wake-on-LAN address "
@@ -284,8 +285,6 @@ static const struct {
 	{ "model.unload", " by-force", STEP_FORCE },
 	{ "model.unload", " unhurried", STEP_UNHURRIED },
 	{ "model.bench", " peer", STEP_PEER },
-	/* A copy.  Only the local core adds this; it is not in the log. */
-	{ "model.pull", " peer", STEP_PEER },
 	{ "drill.begin", " kill ", STEP_KILL },
 	{ "drill.begin", " freeze ", STEP_FREEZE },
 	{ "drill.begin", " router ", STEP_ROUTER },
@@ -320,6 +319,18 @@ legacy_parse_argument(const char *operation, const char *argument)
 }
 
 void
+legacy_parse_offer(const char *operation, struct step_input *input)
+{
+	const char *at = input->operand;
+
+	if (strcmp(operation, "settings.restore") != 0 || !skip(&at, OFFER))
+		return;
+	input->number = strtoll(at, NULL, 16);
+	at = text_after(at, " ");
+	memmove(input->operand, at, strlen(at) + 1);
+}
+
+void
 legacy_format_argument(char *text, size_t size, const char *operation,
     const struct step_input *input)
 {
@@ -327,10 +338,15 @@ legacy_format_argument(char *text, size_t size, const char *operation,
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(flag_words); i++)
-		if ((input->flags & flag_words[i].flag) != 0)
+		if ((input->flags & flag_words[i].flag) != 0 &&
+		    strcmp(flag_words[i].operation, operation) == 0)
 			word = flag_words[i].word;
 	if (strcmp(operation, "rollout.check") == 0)
 		stored_format(text, size, "%" PRId64 "%%", input->number);
+	else if (strcmp(operation, "settings.restore") == 0)
+		stored_format(text, size, OFFER "%" PRIx64 "%s%s",
+		    (uint64_t)input->number,
+		    input->operand[0] != '\0' ? " " : "", input->operand);
 	else if (word == NULL)
 		stored_copy(text, size, input->operand);
 	else if (strcmp(operation, "drill.begin") == 0)

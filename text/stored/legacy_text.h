@@ -44,11 +44,17 @@ struct measurements legacy_parse_why(const char *why);
 /* Parse the series in a plan's "why".  Zeroes the result if there is none. */
 void	legacy_parse_series(const char *why, struct plan_series *series);
 
-/* Convert a step's input from and to its argument, such as "tiny by-force". */
-struct step_input legacy_parse_argument(const char *operation,
-	    const char *argument);
+/*
+ * Format a step's input as its argument, such as "tiny by-force".  People and
+ * hooks get this text, and the rules store it.
+ */
 void	legacy_format_argument(char *text, size_t size, const char *operation,
 	    const struct step_input *input);
+/* Parse an argument.  The digest of settings.restore stays in the operand. */
+struct step_input legacy_parse_argument(const char *operation,
+	    const char *argument);
+/* Move that digest from the operand of a parsed argument to its number. */
+void	legacy_parse_offer(const char *operation, struct step_input *input);
 /*
  * Parse the figures in the result of a benchmark or of a drill's step.  A hook
  * that replaces such a step can also report its figures in this way.

@@ -28,7 +28,8 @@ struct absence {
 enum step_flag {
 	STEP_FORCE = 1,		/* model.unload: kill a hung runner */
 	STEP_UNHURRIED = 2,	/* model.unload: wait for the routers first */
-	STEP_PEER = 4,		/* model.bench: only for comparison */
+	/* model.bench: only for comparison; model.pull: only from peers */
+	STEP_PEER = 4,
 	STEP_KILL = 8,		/* drill.begin: the fault to inject */
 	STEP_FREEZE = 16,
 	STEP_ROUTER = 32
@@ -37,7 +38,10 @@ enum step_flag {
 struct step_input {
 	char	operand[257];	/* such as a model, directory or version */
 	int64_t	flags;		/* enum step_flag */
-	/* The time limit of a drill in s, or a rollout's tolerance in %. */
+	/*
+	 * The time limit of a drill in s, a rollout's tolerance in %, or the
+	 * digest of the settings to restore or of the files to remove.
+	 */
 	int64_t	number;
 };
 

@@ -6,7 +6,7 @@
 #include "list.h"
 #include "step_phrase.h"
 #include "text.h"
-#include "text/stored/legacy_text.h"
+#include "text/stored/typed_values.h"
 #include "text/usage.h"
 #include "traits.h"
 
@@ -113,17 +113,18 @@ describe_step(const json_t *plan, const json_t *step,
 {
 	const char *operation = json_get_text(step, "operation");
 	const char *argument = json_get_text(step, "argument");
-	/* Every release sends the argument, but not its parts. */
-	struct step_input input = legacy_parse_argument(operation, argument);
+	const char *operand = json_get_string(step, "operand");
 	struct drover_step_row row = {
-		.force = (input.flags & STEP_FORCE) != 0 };
+		.force = (json_get_integer(step, "flags") & STEP_FORCE) != 0 };
 
 	str_clip(row.operation, sizeof(row.operation), operation);
 	if (str_copy(row.target, sizeof(row.target),
 	    json_get_text(step, "target")) != 0)
 		str_set(row.target, sizeof(row.target), "the target");
 	str_clip(row.argument, sizeof(row.argument), argument);
-	str_clip(row.operand, sizeof(row.operand), input.operand);
+	/* A preview from RELEASE_PREVIOUS has only the argument. */
+	str_clip(row.operand, sizeof(row.operand),
+	    operand != NULL ? operand : argument);
 	return step_phrase_format(json_get_text(plan, "strategy"), &row, "",
 	    text);
 }

@@ -49,9 +49,6 @@ step_phrase_format(const char *strategy, const struct drover_step_row *step,
 	    step->operand[0] != '\0' ? step->operand : "a model") ||
 	    traits_plan_has(strategy, PLAN_LISTS_SETTINGS))
 		detail = "";
-	/* The digest of the files precedes their directory. */
-	if (traits_plan_has(strategy, PLAN_LISTS_FILES))
-		detail = strchrnul(detail, '/');
 	if (step->force)
 		detail = "kill its runner process";
 	if (traits_step_has(step->operation, STEP_RESTARTS))

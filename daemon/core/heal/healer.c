@@ -158,7 +158,7 @@ healer_want_canary(struct healer *healer, const struct row_plan *plan)
 	    healer_get_service(healer, shared_current(healer->shared)),
 	    plan->target), plan);
 	if (suspect != NULL)
-		str_set(message.argument, sizeof(message.argument),
+		str_set(message.input.operand, sizeof(message.input.operand),
 		    suspect->name);
 	healer_send(healer, &message);
 }

@@ -288,7 +288,8 @@ make_steps(struct healer *healer, const struct cluster_state *state,
 		str_set(made->why, sizeof(made->why), "{}");
 	else
 		planner_measure(&planned, strategy, NULL, made);
-	return plan_text_write(made->steps, made->step_count, made->text,
+	return plan_text_write(made->steps, made->step_count,
+	    state_meta(state)->feature_level, made->text,
 	    sizeof(made->text)) == 0 ? REPLY_OK : REPLY_INTERNAL;
 }
 
@@ -365,10 +366,13 @@ healer_list_steps(const struct healer *healer)
 		step = &made->steps[i];
 		operation = operation_find(step->operation);
 		json_array_append_new(steps, json_pack("{s:I, s:s, s:s, s:s, "
-		    "s:s, s:I}", "n", (json_int_t)step->n, "operation",
-		    operation == NULL ? "" : operation->name, "node",
-		    step->node, "target", step->target, "argument",
-		    step->argument, "undo_of", (json_int_t)step->undo_of));
+		    "s:s, s:s, s:I, s:I, s:I}", "n", (json_int_t)step->n,
+		    "operation", operation == NULL ? "" : operation->name,
+		    "node", step->node, "target", step->target,
+		    "argument", step->argument, "operand", step->operand,
+		    "flags", (json_int_t)step->flags,
+		    "number", (json_int_t)step->number,
+		    "undo_of", (json_int_t)step->undo_of));
 	}
 	return json_pack("{s:o, s:o}", "steps", steps, "why",
 	    json_loads(made->why, 0, NULL));

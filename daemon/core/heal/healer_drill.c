@@ -115,8 +115,8 @@ add_plan(struct healer *healer, const struct cluster_state *state,
 		    faults[strategy - STRATEGY_DRILL_KILL].flag, limit_s);
 	str_set(made->why, sizeof(made->why), "{}");
 	/* So few steps always fit. */
-	(void)plan_text_write(made->steps, made->step_count, made->text,
-	    sizeof(made->text));
+	(void)plan_text_write(made->steps, made->step_count,
+	    state_meta(state)->feature_level, made->text, sizeof(made->text));
 	healer_complete_request(healer, state, asked, entry);
 	return planner_lacks(&input, strategy);
 }

@@ -285,14 +285,15 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	str_set(message.op, sizeof(message.op), operation->name);
 	memcpy(message.node, step->node, sizeof(message.node));
 	memcpy(message.target, step->target, sizeof(message.target));
-	memcpy(message.argument, step->argument, sizeof(message.argument));
-	/*
-	 * Every pull but an operator's "model pull" is a copy.  An older node
-	 * ignores the text, whereas it would misread another argument.
-	 */
+	message.input = step_get_input(step);
+	/* Every pull but an operator's "model pull" is a copy. */
 	if (step->operation == OPERATION_MODEL_PULL &&
 	    (plan->fault != plan->id || step->phase == STEP_PHASE_CAPACITY))
-		str_set(message.text, sizeof(message.text), "copy");
+		message.input.flags |= STEP_PEER;
+	/* At FEATURE_PREVIOUS, only the plan's terms have this digest. */
+	if (step->operation == OPERATION_DISK_CLEAN && step->number == 0)
+		message.input.number = measurements_decode(
+		    plan->measurements).value[MEASUREMENT_FILES];
 	if (type == EFFECTOR_DISPATCH)
 		add_precondition(healer, plan, step, &message);
 	healer_send(healer, &message);

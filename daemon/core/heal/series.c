@@ -193,7 +193,8 @@ plan_next_backend(struct healer *healer, const struct cluster_state *state,
 		regression_add_baseline(healer, state, backend, &baseline);
 	(void)measurements_encode(&baseline, made->measurements);
 	str_set(made->why, sizeof(made->why), "{}");
-	if (plan_text_write(made->steps, made->step_count, made->text,
+	if (plan_text_write(made->steps, made->step_count,
+	    state_meta(state)->feature_level, made->text,
 	    sizeof(made->text)) != 0)
 		return REPLY_INTERNAL;
 	put_text(plan->target, place.target);

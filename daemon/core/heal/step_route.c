@@ -142,8 +142,7 @@ dispatch_if_dead(struct step_route *route,
 
 /*
  * Pass a step to the effector if its precondition holds.  The leader sends the
- * precondition in the message's code, and the hung model in its text.  The text
- * of a pull says whether it is a copy, which the effector gets as STEP_PEER.
+ * precondition in the message's code, and the hung model in its text.
  */
 static void
 dispatch(struct step_route *route, const struct effector_message *message)
@@ -154,9 +153,6 @@ dispatch(struct step_route *route, const struct effector_message *message)
 
 	copy.code = 0;
 	copy.text[0] = '\0';
-	if (strcmp(message->op, "model.pull") == 0 &&
-	    strcmp(message->text, "copy") == 0)
-		str_add(copy.argument, sizeof(copy.argument), " peer");
 	if (precondition != PRECONDITION_NONE)
 		route->calls.observe(route->calls.context, message->target,
 		    message->text, &evidence);
@@ -206,7 +202,7 @@ deliver_locally(struct step_route *route,
 {
 	if (message->type == EFFECTOR_CANARY)
 		route->calls.canary(route->calls.context, message->target,
-		    message->argument);
+		    message->input.operand);
 	else if (message->type == EFFECTOR_DISPATCH &&
 	    message->code != PRECONDITION_NONE)
 		hold_step(route, message);

@@ -487,7 +487,8 @@ write_plan(const struct planner_input *asked, struct planner_plan *plan)
 	plan->gain_slot_s = 600 * MAX(asked->needed_slots, 1);
 	plan->priority_milli = planner_priority(asked);
 	planner_explain(asked, plan);
-	return plan_text_write(plan->steps, plan->step_count, plan->text,
+	return plan_text_write(plan->steps, plan->step_count,
+	    state_meta(asked->state)->feature_level, plan->text,
 	    sizeof(plan->text));
 }
 

@@ -203,7 +203,7 @@ send_task(const struct core_services *core, struct backend_sleep *sleep,
 	    stops ? "backend.stop" : "backend.wake");
 	str_set(task.node, sizeof(task.node), core->name);
 	target_of_backend(task.target, core->name, backend);
-	str_set(task.argument, sizeof(task.argument), backend);
+	str_set(task.input.operand, sizeof(task.input.operand), backend);
 	effector_link_send(&core->healing->route.link, &task);
 	sleep->sent = true;
 }
@@ -255,7 +255,7 @@ sleep_task_done(struct sleep *module, const struct effector_message *result)
 	size_t i;
 
 	for (i = 0; i < core->backends->published; i++, entry++) {
-		if (!entry->sleep.sent || strcmp(result->argument,
+		if (!entry->sleep.sent || strcmp(result->input.operand,
 		    core->backends->statuses[i].name) != 0)
 			continue;
 		entry->sleep.done = true;
@@ -263,7 +263,7 @@ sleep_task_done(struct sleep *module, const struct effector_message *result)
 		if (result->code == STEP_CODE_DONE)
 			return;
 		str_fmt(object, sizeof(object), "backend/%s",
-		    CLIP(result->argument, 63));
+		    CLIP(result->input.operand, 63));
 		event_emit(core->sink, EVENT_SLEEP_FAILED, object,
 		    "%s failed: %s", result->op, result->text);
 		enter_phase(&entry->sleep, SLEEP_AWAKE,

@@ -17,7 +17,6 @@
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "plan/offer.h"
 #include "rules/plan.h"
 
 #define LIST_TIMEOUT_MS	30000
@@ -184,6 +183,7 @@ remove_garbage(int store, void *digest, int output)
 	return error;
 }
 
+/* The digest is 0 if a leader older than 0.19.0 has sent the step. */
 static int
 clean_store(const struct step_context *asked, const struct server_store *store,
     int64_t digest)
@@ -220,16 +220,12 @@ clean_store(const struct step_context *asked, const struct server_store *store,
 }
 
 int
-disk_clean(const struct step_context *given)
+disk_clean(const struct step_context *asked)
 {
-	struct step_context step = *given, *asked = &step;
 	struct server_store store = { .user.process = -1 };
 	struct server_list list = { .rows = NULL };
-	int64_t digest;
 	int code;
 
-	/* A leader older than 0.19.0 sends no digest. */
-	step.argument = terms_parse_offer(given->argument, &digest);
 	if (asked->runtime_directory != NULL && !list_servers(asked, &list))
 		code = builtin_report(STEP_CODE_REFUSED,
 		    "nothing removed: cannot read the list of backends");
@@ -240,7 +236,7 @@ disk_clean(const struct step_context *given)
 	for (size_t i = 0; i < list.count && code == STEP_CODE_DONE; i++)
 		code = check_server(asked, &store, &list.rows[i]);
 	if (code == STEP_CODE_DONE)
-		code = clean_store(asked, &store, digest);
+		code = clean_store(asked, &store, asked->number);
 	server_store_close(&store);
 	free(list.rows);
 	return code;

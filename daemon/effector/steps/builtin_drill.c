@@ -343,7 +343,7 @@ measure_baseline(void)
 	return status;
 }
 
-/* The argument is "SECONDS FAULT MODEL". */
+/* The input is the model, the fault as a flag, and the time limit. */
 int
 drill_begin(const struct step_context *asked)
 {

@@ -14,7 +14,6 @@
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "plan/offer.h"
 #include "rules/plan.h"
 
 #define ADVICE_BYTES	64
@@ -266,21 +265,18 @@ settings_restore(const struct step_context *asked)
 	struct working_record record;
 	const struct config_backend_entry *backend = open_record(&record,
 	    asked);
-	struct step_context restart = *asked;
 	struct owner owner;
-	int64_t digest;
 	bool done;
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
-	restart.argument = terms_parse_offer(asked->argument, &digest);
 	owner = server_state_get_owner(get_restored(&record));
 	/* A repeated step finds its own values in the unit. */
 	done = has_restored(&record, asked->plan) ?
 	    write_drop_in(&record, &owner, exposure_find(&owner).count == 0) :
-	    restore_offer(&record, asked, backend, digest);
+	    restore_offer(&record, asked, backend, asked->number);
 	working_record_close(&record);
-	return done ? backend_restart(&restart) : STEP_CODE_REFUSED;
+	return done ? backend_restart(asked) : STEP_CODE_REFUSED;
 }
 
 int

@@ -23,11 +23,12 @@ configure() {
 	    "    command: env OLLAMA_HOST=127.0.0.1:$2 $ollama" \
 	    >"$work/drover.conf"
 }
-# effect CODE TEXT OPERATION [ARGUMENT]
+force=1	# STEP_FORCE
+# effect CODE TEXT OPERATION [OPERAND [FLAGS]]
 effect() {
 	local rc=0
 	timeout 60 "$bin/drover-effector" --act "$work/state" \
-	    "$work/drover.conf" "$3" n1 1.1.1 5 n1/one "${4:-}" 0 \
+	    "$work/drover.conf" "$3" n1 1.1.1 5 n1/one "${4:-}" 0 "${5:-0}" 0 \
 	    >"$work/effect.log" 2>&1 || rc=$?
 	[ "$rc" -eq "$1" ] && grep -q "$2" "$work/effect.log" ||
 	    fail "$3 exited with $rc: $(cat "$work/effect.log")"
@@ -63,12 +64,12 @@ await_port 11002
 a=$(runner "$server" a) b=$(runner "$server" b)
 configure 11002 11001
 effect 20 "(pid $forwarder) has its port" backend.restart
-effect 30 "(pid $forwarder) holds the port" model.unload "b:latest by-force"
+effect 30 "(pid $forwarder) holds the port" model.unload b:latest "$force"
 expect_running "$forwarder" "$server" "$a" "$b"
 
 # A forced unload kills the llama-server of that model only.
 configure 11001 11001
-effect 0 "runner of b:latest" model.unload "b:latest by-force"
+effect 0 "runner of b:latest" model.unload b:latest "$force"
 await "the runner to exit" has_exited "$b"
 expect_running "$server" "$a"
 
@@ -123,6 +124,6 @@ await_port 11003
 await "the runner of the first container" runner "${containers[1]}" a
 other=$(runner "${containers[1]}" a) a=$(runner "${containers[2]}" a)
 configure 11003 11003
-effect 0 "runner of a:latest" model.unload "a:latest by-force"
+effect 0 "runner of a:latest" model.unload a:latest "$force"
 await "the runner to exit" has_exited "$a"
 expect_running "$forwarder" "$other" "${containers[@]}"

@@ -12,12 +12,13 @@ cleanup_test() {
 	real_end
 }
 
-# effect CODE TEXT OPERATION [ARGUMENT]: require that exit status and output.
+force=1	# STEP_FORCE
+# effect CODE TEXT OPERATION [OPERAND [FLAGS]]: require that exit status and output.
 effect() {
 	local code=$1 text=$2 rc=0
 	PATH=$work/path:$PATH timeout 60 "$bin/drover-effector" --act \
 	    "$work/state" "$work/drover.conf" "$3" n1 1.1.1 5 n1/one \
-	    "${4:-}" 0 >"$work/effect.out" 2>&1 || rc=$?
+	    "${4:-}" 0 "${5:-0}" 0 >"$work/effect.out" 2>&1 || rc=$?
 	[ "$rc" -eq "$code" ] && grep -q "$text" "$work/effect.out" ||
 	    fail "$3 ${4:-}: $rc, $(cat "$work/effect.out")"
 }
@@ -93,7 +94,7 @@ for name in ollama old-ollama; do
 	    >"$work/client.log" &
 	started="$started $!"
 	await "the request to wait for the runner" is_asked "$hung"
-	effect 0 "runner of tiny:latest" model.unload "tiny:latest by-force"
+	effect 0 "runner of tiny:latest" model.unload tiny:latest "$force"
 	await_within 20 "the runner to exit" gone "$hung"
 	effect 0 "generates" model.load tiny:latest
 

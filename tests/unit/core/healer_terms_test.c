@@ -16,6 +16,7 @@
 
 static struct effector_message reply;
 static bool has_reply, refuses;
+static int64_t level = FEATURE_NEWEST;
 static char effects[512];	/* the steps that were run */
 
 static void
@@ -36,7 +37,8 @@ run_effector(void *context, const char *node,
 	reply.type = EFFECTOR_RESULT;
 	reply.code = refuses ? STEP_CODE_REFUSED : STEP_CODE_DONE;
 	snprintf(effects + strlen(effects), sizeof(effects) - strlen(effects),
-	    "%s(%s)", message->op, message->argument);
+	    "%s(%s#%llx)", message->op, message->input.operand,
+	    (long long)message->input.number);
 }
 
 /* The backend has no requests to wait for. */
@@ -95,7 +97,7 @@ set_up(void)
 	static const char text[] = "node: {name: n1}\n";
 	struct config_errors errors = { 0 };
 
-	begin(FEATURE_NEWEST);
+	begin(level);
 	config_free(config);
 	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
 	    strlen(text), &errors), 0);
@@ -130,8 +132,16 @@ a_new_offer_replaces_the_waiting_plan(void)
 	decide(ENTRY_PLAN_APPROVE, plan_at(1));
 	advance(30000);
 	CU_ASSERT_TRUE(str_has_prefix(effects,
-	    "settings.restore(offer=b2 big)"));
+	    "settings.restore(big#b2)"));
 	end();
+}
+
+static void
+an_untyped_step_keeps_its_digest(void)
+{
+	level = FEATURE_PREVIOUS;
+	a_new_offer_replaces_the_waiting_plan();
+	level = FEATURE_NEWEST;
 }
 
 static void
@@ -211,15 +221,44 @@ a_retry_does_not_outlive_its_terms(void)
 		/* The new plan fails too, and is not proposed again. */
 		decide(ENTRY_PLAN_APPROVE, plan_at(count_plans() - 1));
 		advance(200000);
-		CU_ASSERT_STRING_EQUAL(effects, "backend.restart(big)");
+		CU_ASSERT_STRING_EQUAL(effects, "backend.restart(big#0)");
 		CU_ASSERT_EQUAL(count_plans(), 2 + (size_t)retries);
 		end();
 	}
 }
 
+static void
+a_cleanup_has_its_digest_at_both_levels(void)
+{
+	struct drover_node_row *node;
+
+	for (level = FEATURE_PREVIOUS; level <= FEATURE_NEWEST; level++) {
+		set_up();
+		findings[1].standing_count = 0;
+		TABLE_IMAGE_EACH(node, &nodes) {
+			strcpy(node->model_store, "/models");
+			strcpy(node->cleanup, "removes 1 file");
+			node->cleanup_digest = 0xc3;
+		}
+		find(FAULT_DISK_FULL, "n2", "filesystem/models");
+		expect_waiting(1);
+		CU_ASSERT_STRING_EQUAL(state_step(door.state, plan_at(0)->id,
+		    0)->argument, "/models");
+		decide(ENTRY_PLAN_APPROVE, plan_at(0));
+		advance(30000);
+		CU_ASSERT_STRING_EQUAL(effects, "disk.clean(/models#c3)");
+		end();
+	}
+	level = FEATURE_NEWEST;
+}
+
 static const struct suite_test tests[] = {
+	{ "a cleanup has its digest at both levels",
+	    a_cleanup_has_its_digest_at_both_levels },
 	{ "a new offer replaces the waiting plan",
 	    a_new_offer_replaces_the_waiting_plan },
+	{ "a step in the untyped form keeps its digest",
+	    an_untyped_step_keeps_its_digest },
 	{ "a change after the approval stops the plan",
 	    a_change_after_the_approval_stops_the_plan },
 	{ "a restart is bound to its unit", a_restart_is_bound_to_its_unit },

@@ -122,7 +122,7 @@ keep_canary(void *context, const char *node,
 	(void)context;
 	(void)node;
 	CU_ASSERT_EQUAL(message->type, EFFECTOR_CANARY);
-	str_clip(canary_model, sizeof(canary_model), message->argument);
+	str_clip(canary_model, sizeof(canary_model), message->input.operand);
 }
 
 static void

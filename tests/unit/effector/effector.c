@@ -71,6 +71,7 @@ message_round_trip(void)
 	int length;
 
 	snprintf(one.text, sizeof(one.text), "\"quoted\" \\ and 漢");
+	one.input = (struct step_input){ "a by-force", 4, MEASUREMENT_MAX };
 	length = effector_message_write(&one, line, sizeof(line));
 	CU_ASSERT_TRUE_FATAL(length > 0);
 	CU_ASSERT_EQUAL(effector_message_read(&other, line,
@@ -82,7 +83,9 @@ message_round_trip(void)
 	CU_ASSERT_STRING_EQUAL(other.op, one.op);
 	CU_ASSERT_STRING_EQUAL(other.node, one.node);
 	CU_ASSERT_STRING_EQUAL(other.target, one.target);
-	CU_ASSERT_STRING_EQUAL(other.argument, one.argument);
+	CU_ASSERT_STRING_EQUAL(other.input.operand, one.input.operand);
+	CU_ASSERT_EQUAL(other.input.flags, one.input.flags);
+	CU_ASSERT_EQUAL(other.input.number, one.input.number);
 	CU_ASSERT_STRING_EQUAL(other.text, one.text);
 	CU_ASSERT_EQUAL(effector_message_read(&other, "{}", 2), -EPROTO);
 	CU_ASSERT_EQUAL(effector_message_read(&other, line, 40), -EPROTO);
@@ -299,18 +302,18 @@ make_store(void)
 }
 
 static int
-clean_with(const char *argument)
+clean_with(const char *argument, int64_t digest)
 {
 	static struct config config;
 	struct step_context asked = { .config = &config, .directory = place,
 		.state_directory = place, .target = "n1",
-		.argument = argument };
+		.argument = argument, .number = digest };
 
 	config.collect.model_store = place;
 	return disk_clean(&asked);
 }
 
-#define clean()	clean_with(place)
+#define clean()	clean_with(place, 0)
 
 static void
 only_unreferenced_files_removed(void)
@@ -340,20 +343,17 @@ only_unreferenced_files_removed(void)
 static void
 only_previewed_files_removed(void)
 {
-	char argument[512];
 	struct garbage found;
 
 	begin();
 	make_store();
 	CU_ASSERT_EQUAL(garbage_find(place, &found), 0);
-	snprintf(argument, sizeof(argument), "offer=%llx %s",
-	    (long long)found.digest, place);
 	/* The model's file becomes unused after the preview. */
 	CU_ASSERT_EQUAL(unlink(path_of("manifests/host/latest")), 0);
-	CU_ASSERT_EQUAL(clean_with(argument), STEP_CODE_REFUSED);
+	CU_ASSERT_EQUAL(clean_with(place, found.digest), STEP_CODE_REFUSED);
 	CU_ASSERT_TRUE(is_there("blobs/" A) && is_there("blobs/" B));
 	CU_ASSERT_EQUAL(unlink(path_of("blobs/" A)), 0);
-	CU_ASSERT_EQUAL(clean_with(argument), STEP_CODE_DONE);
+	CU_ASSERT_EQUAL(clean_with(place, found.digest), STEP_CODE_DONE);
 	CU_ASSERT_FALSE(is_there("blobs/" B));
 	end();
 }
@@ -756,7 +756,7 @@ restart_hook_retried_if_fork_fails(void)
 	pid = fork();
 	if (pid == 0) {
 		fork_fails = true;
-		act_main(ACT_ARGUMENTS, argv);
+		act_main(ARRAY_SIZE(argv) - 1, argv);
 	}
 	CU_ASSERT_FATAL(pid > 0 && waitpid(pid, &status, 0) == pid);
 	CU_ASSERT_EQUAL(status, W_EXITCODE(STEP_CODE_NOT_NOW, 0));

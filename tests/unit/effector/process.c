@@ -153,7 +153,7 @@ hook(const char *script)
 	write_file("hooks/gpu.reset", text, 0700);
 }
 
-static const char *argument = "gpu/0";
+static struct step_input step_input = { .operand = "gpu/0" };
 
 static struct effector_message
 message_of(enum effector_message_type type)
@@ -163,7 +163,7 @@ message_of(enum effector_message_type type)
 		.timeout_ms = timeout_ms,
 		.node = "n1", .target = "n1/a" };
 
-	snprintf(message.argument, sizeof(message.argument), "%s", argument);
+	message.input = step_input;
 	snprintf(message.op, sizeof(message.op), "%s", op);
 	return message;
 }
@@ -495,10 +495,10 @@ restore_hook_gets_no_digest(void)
 	write_file("hooks/settings.restore", "#!/bin/sh\necho \"<$5>\"\n",
 	    0700);
 	op = "settings.restore";
-	argument = "offer=1f";
+	step_input = (struct step_input){ .number = 0x1f };
 	carry_out("");
 	op = "gpu.reset";
-	argument = "gpu/0";
+	step_input = (struct step_input){ .operand = "gpu/0" };
 	CU_ASSERT_STRING_EQUAL(heard.text, "<>");
 	end();
 }

@@ -111,8 +111,8 @@ every_remedy_produces_valid_steps(void)
 			snprintf(fault.device, sizeof(fault.device), "gpu/0");
 			asked.wanted = strategy->number;
 			CU_ASSERT_EQUAL_FATAL(planner_make(&asked, &made), 0);
-			CU_ASSERT_EQUAL_FATAL(plan_text_read(made.text, steps,
-			    &count), 0);
+			CU_ASSERT_EQUAL_FATAL(plan_text_read(made.text,
+			    FEATURE_NEWEST, steps, &count), 0);
 			CU_ASSERT_EQUAL(count, made.step_count);
 			CU_ASSERT_TRUE(made.reason[0] != '\0');
 			why = json_loads(made.why, 0, NULL);

@@ -182,7 +182,8 @@ add_steps(int64_t strategy, const char *node, const char *target)
 		else if (step->operation == OPERATION_MODEL_UNLOAD)
 			step_set_input(step, "large", draw_below(2), 0);
 	}
-	if (plan_text_write(steps, count, text, sizeof(history.texts[0])) != 0)
+	if (plan_text_write(steps, count, 0, text,
+	    sizeof(history.texts[0])) != 0)
 		abort();
 	add_number(ARGUMENT_STRATEGY, one_in(60) ? 0 : strategy);
 	add_text(ARGUMENT_STEPS, one_in(60) ? "0 5 watch" : text);

@@ -524,7 +524,7 @@ ask_slots(int64_t after, int64_t needed, int64_t target)
 	entry_add_fact(&entry, FACT_SLOTS_NEEDED, "llama3", needed);
 	entry_add_fact(&entry, FACT_READY_AFTER, "llama3", after);
 	entry_add_fact(&entry, FACT_TARGET_SLOTS, "llama3", target);
-	CU_ASSERT_EQUAL(plan_text_read(STEPS, steps, &count), 0);
+	CU_ASSERT_EQUAL(plan_text_read(STEPS, 0, steps, &count), 0);
 	return guard_ask_one(&(struct guard_case){ .state = state,
 		.entry = &entry, .plan = plan(), .steps = steps,
 		.count = count, .now_ms = now_ms }, GUARD_MIN_READY);
@@ -559,16 +559,16 @@ steps_have_one_canonical_encoding(void)
 	size_t count, i;
 
 	CU_ASSERT_EQUAL_FATAL(plan_text_read(
-	    "0 5 disk.clean n1 n1 /a%20b%3B%25 1000 1 0 0", steps, &count),
+	    "0 5 disk.clean n1 n1 /a%20b%3B%25 1000 1 0 0", 0, steps, &count),
 	    0);
 	CU_ASSERT_STRING_EQUAL(steps[0].argument, "/a b;%");
-	CU_ASSERT_EQUAL(plan_text_write(steps, count, text, sizeof(text)),
+	CU_ASSERT_EQUAL(plan_text_write(steps, count, 0, text, sizeof(text)),
 	    0);
 	CU_ASSERT_STRING_EQUAL(text,
 	    "0 5 disk.clean n1 n1 /a%20b%3B%25 1000 1 0 0");
-	CU_ASSERT_NOT_EQUAL(plan_text_write(steps, count, text, 20), 0);
+	CU_ASSERT_NOT_EQUAL(plan_text_write(steps, count, 0, text, 20), 0);
 	for (i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
-		CU_ASSERT_NOT_EQUAL(plan_text_read(wrong[i], steps, &count),
+		CU_ASSERT_NOT_EQUAL(plan_text_read(wrong[i], 0, steps, &count),
 		    0);
 }
 

@@ -479,7 +479,7 @@ steps_are_read_only_in_canonical_form(void)
 	char text[64];
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		EXPECT(i, plan_text_read(cases[i].text, steps, &count),
+		EXPECT(i, plan_text_read(cases[i].text, 0, steps, &count),
 		    cases[i].count > 0 ? 0 : -EPROTO);
 		if (cases[i].count == 0)
 			continue;
@@ -487,7 +487,7 @@ steps_are_read_only_in_canonical_form(void)
 		length = strlen(cases[i].text);
 		for (size_t size = 0; size <= length + 1; size++) {
 			text[size] = '!';
-			EXPECT(i, plan_text_write(steps, count, text, size),
+			EXPECT(i, plan_text_write(steps, count, 0, text, size),
 			    size > length ? 0 : -ENOSPC);
 			EXPECT(i, text[size], '!');
 		}
@@ -505,12 +505,12 @@ number_of_steps_is_limited(void)
 	for (int n = 0; n <= PLAN_STEPS_MAX; n++) {
 		used += (size_t)snprintf(text + used, sizeof(text) - used,
 		    "%s%d 0 watch n t - 1 1 0 0", n == 0 ? "" : ";", n);
-		EXPECT((size_t)n, plan_text_read(text, steps, &count),
+		EXPECT((size_t)n, plan_text_read(text, 0, steps, &count),
 		    n < PLAN_STEPS_MAX ? 0 : -EPROTO);
 	}
 	memset(text, '0', sizeof(text) - 1);
 	text[sizeof(text) - 1] = '\0';
-	CU_ASSERT_EQUAL(plan_text_read(text, steps, &count), -EPROTO);
+	CU_ASSERT_EQUAL(plan_text_read(text, 0, steps, &count), -EPROTO);
 }
 
 static const struct suite_test tests[] = {

@@ -126,6 +126,54 @@ a_series_reaches_its_plan(void)
 	}
 }
 
+#define UNLOAD	"0 5 model.unload n1 n1/a "
+#define RESTORE	"0 5 settings.restore n1 n1/a "
+
+static void
+steps_have_typed_input(void)
+{
+	static const struct {
+		const char		*text, *argument;
+		struct step_input	 input;
+	} cases[] = {
+		{ UNLOAD "m 9 1 0 0 1 0", "m by-force", { "m", 1, 0 } },
+		{ UNLOAD "m%20by-force 9 1 0 0", "m by-force", { "m", 1, 0 } },
+		{ UNLOAD "m%20by-force 9 1 0 0 0 0", "m by-force",
+		    { "m by-force", 0, 0 } },
+		{ RESTORE "m 9 1 0 0 0 31", "offer=1f m", { "m", 0, 31 } },
+		{ RESTORE "offer=1f%20m 9 1 0 0", "offer=1f m",
+		    { "m", 0, 31 } },
+		{ RESTORE "offer=1f 9 1 0 0 0 0", "offer=0 offer=1f",
+		    { "offer=1f", 0, 0 } },
+		{ "0 5 disk.clean n1 n1 /a 9 1 0 0 0 999999999999999999", "/a",
+		    { "/a", 0, MEASUREMENT_MAX } },
+	};
+	static const char *const wrong[] = {
+		UNLOAD "m 9 1 0 0 1", UNLOAD "m 9 1 0 0 01 0",
+		UNLOAD "m 9 1 0 0 1 -1", UNLOAD "m 9 1 0 0 1 0 0",
+		UNLOAD "m 9 1 0 0 1 99999999999999999999",
+		UNLOAD "m 9 1 0 0 1 0;1 5 watch n1 n1 - 9 1 0 0",
+	};
+	struct row_step steps[PLAN_STEPS_MAX];
+	struct step_input input;
+	size_t count, i;
+
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
+		CU_ASSERT_EQUAL_FATAL(plan_text_read(cases[i].text,
+		    FEATURE_EMBEDDINGS, steps, &count), 0);
+		input = step_get_input(steps);
+		CU_ASSERT_STRING_EQUAL(steps[0].argument, cases[i].argument);
+		CU_ASSERT_STRING_EQUAL(input.operand, cases[i].input.operand);
+		CU_ASSERT_EQUAL(input.flags, cases[i].input.flags);
+		CU_ASSERT_EQUAL(input.number, cases[i].input.number);
+	}
+	for (i = 0; i < ARRAY_SIZE(wrong); i++)
+		CU_ASSERT_NOT_EQUAL(plan_text_read(wrong[i], FEATURE_EMBEDDINGS,
+		    steps, &count), 0);
+	CU_ASSERT_NOT_EQUAL(plan_text_read(cases[0].text,
+	    FEATURE_EMBEDDINGS - 1, steps, &count), 0);
+}
+
 static void
 a_step_has_its_input_in_both_forms(void)
 {
@@ -186,6 +234,7 @@ main(int argc, char **argv)
 		{ "a series reaches its plan", a_series_reaches_its_plan },
 		{ "a step has its input in both forms",
 		    a_step_has_its_input_in_both_forms },
+	{ "steps have a typed input", steps_have_typed_input },
 		{ "a delivery reaches its audit record",
 		    a_delivery_reaches_its_audit_record },
 	};

@@ -1,6 +1,5 @@
 /* The disk.clean strategy: remove unused model files. */
 #include "core/plan/strategies/common.h"
-#include "plan/offer.h"
 
 static const char *
 check_clean(const struct planner_input *asked)
@@ -16,11 +15,9 @@ static void
 build_clean(const struct planner_input *asked, struct planner_plan *plan)
 {
 	size_t n = strategy_add_action(plan, OPERATION_DISK_CLEAN, asked->fault,
-	    asked->store);
+	    "");
 
-	/* An older node reports no digest, and would mistake one for a path. */
-	if (asked->cleanup != 0)
-		terms_put_offer(&plan->steps[n], asked->cleanup);
+	step_set_input(&plan->steps[n], asked->store, 0, asked->cleanup);
 }
 
 const struct strategy_ops strategy_ops_DISK_CLEAN = {

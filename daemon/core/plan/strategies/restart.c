@@ -78,16 +78,18 @@ check_unload_restart(const struct planner_input *asked)
 	return why == NULL ? check_restart(asked) : why;
 }
 
-/* Append a model to the argument, unless fewer than "spare" bytes remain. */
+/* Append a model, unless fewer than "spare" bytes of the argument remain. */
 static void
 add_model(struct row_step *step, const char *model, size_t spare)
 {
+	size_t used = strlen(step->argument);
 	char models[sizeof(step->operand)];
 
-	if (str_build(models, sizeof(models), "%s%s%s", step->operand,
-	    step->operand[0] == '\0' ? "" : " ", model) == 0 &&
-	    strlen(models) + spare < sizeof(models))
-		step_set_input(step, models, 0, 0);
+	if (used + (used > 0) + strlen(model) + spare >= sizeof(step->argument))
+		return;
+	str_setf(models, sizeof(models), "%s%s%s", step->operand,
+	    step->operand[0] == '\0' ? "" : " ", model);
+	step_set_input(step, models, 0, step->number);
 }
 
 /*

@@ -8,7 +8,6 @@
 #include "core/plan/precondition.h"
 #include "core/plan/strategies/common.h"
 #include "lib/str.h"
-#include "plan/offer.h"
 
 /* Requests that are still running after this time are cut. */
 #define SETTLE_MS	15000
@@ -39,7 +38,7 @@ build_restore(const struct planner_input *asked, struct planner_plan *plan)
 	}
 	restart = strategy_add_step(plan, STEP_PHASE_ACT,
 	    OPERATION_SETTINGS_RESTORE, fault->node, fault->target);
-	terms_put_offer(&plan->steps[restart], asked->diagnosis.offer);
+	step_set_input(&plan->steps[restart], "", 0, asked->diagnosis.offer);
 	strategy_name_models(asked, &plan->steps[restart]);
 	(void)strategy_add_step(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE,
 	    fault->node, fault->target);

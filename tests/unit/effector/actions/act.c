@@ -253,13 +253,15 @@ reset(const char *hook)
 	ask_hide_secrets(NULL);
 }
 
+static const char *flags = "0", *number = "0";
+
 /* Run act_main(), and return its trace followed by its output. */
 static const char *
 act(const char *how, const char *op, const char *argument)
 {
 	const char *argv[] = { "drover-effector", how, "state",
 		scene.configuration, op, "n1", "1.2.3", "4", "n1/a", argument,
-		"6", NULL };
+		"6", flags, number, NULL };
 	static char text[256];
 	FILE *output = stdout;
 
@@ -333,6 +335,26 @@ hook_takes_precedence(void)
 	CHECK_TEXT(UNKNOWN("unsafe"), PROBE("model.load"));
 	reset("settings.restore");
 	CHECK_TEXT(RUNS("settings.restore", "m"), ACT("settings.restore"));
+}
+
+static void
+hook_gets_its_form_of_the_input(void)
+{
+	number = "90";
+	reset("disk.clean");
+	CHECK_TEXT(RUNS("disk.clean", "m"), ACT("disk.clean"));
+	flags = "1";
+	reset("model.unload");
+	CHECK_TEXT(RUNS("model.unload", "m"), ACT("model.unload"));
+	flags = "4";
+	reset("model.pull");
+	CHECK_TEXT(RUNS("model.pull", "m"), ACT("model.pull"));
+	reset("model.bench");
+	CHECK_TEXT(RUNS("model.bench", "m peer"), ACT("model.bench"));
+	flags = "16";
+	reset("drill.begin");
+	CHECK_TEXT(RUNS("drill.begin", "90 freeze m"), ACT("drill.begin"));
+	flags = number = "0";
 }
 
 static void
@@ -559,6 +581,8 @@ static const struct suite_test tests[] = {
 	{ "built-in code runs if there is no hook",
 	    builtin_runs_if_there_is_no_hook },
 	{ "a hook takes precedence", hook_takes_precedence },
+	{ "a hook gets its own form of the input",
+	    hook_gets_its_form_of_the_input },
 	{ "an upgrade needs a way back", upgrade_needs_a_way_back },
 	{ "a restart by a hook is verified", restart_by_hook_is_verified },
 	{ "the last valid configuration is the fallback",

@@ -374,7 +374,7 @@ note_result(UNUSED void *context, const struct effector_message *message,
 
 static const struct effector_message load = { .plan = 1, .step = 2,
 	.attempt = 3, .token = 4, .timeout_ms = 5000, .op = "model.load",
-	.node = "n1", .target = "n1/a", .argument = "m" };
+	.node = "n1", .target = "n1/a", .input = { "m", 7, 8 } };
 
 static int
 begin(const struct effector_message *message, bool probe)
@@ -393,7 +393,7 @@ begin_load(void)
 	(void)trace_take();
 }
 
-#define OPERANDS	"model.load n1 1.2.3 4 n1/a m 6>"
+#define OPERANDS	"model.load n1 1.2.3 4 n1/a m 6 7 8>"
 
 static void
 operation_gets_its_arguments(void)
@@ -642,7 +642,7 @@ expect_start(const char *expected, const char *failing, int line)
 }
 
 #define STARTS(expected, failing) expect_start(expected, failing, __LINE__)
-#define TASK(op)	"<run --act ~ - " op " - 0.0.0 0 -  0>"
+#define TASK(op)	"<run --act ~ - " op " - 0.0.0 0 -  0 0 0>"
 #define LISTENS		"<save>" BIND("effector") BIND("logs")
 #define READY		"<ready>" TASK("backend.start") "<timer 60000>"
 #define ENDS_DRILL	TASK("drill.end") "<timer 600000>"

@@ -9,7 +9,6 @@
 #include "effector/settings/working_state.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
-#include "plan/offer.h"
 #include "tests/unit/effector/host/host.h"
 
 #define DROP_IN	".config/systemd/user/s.service.d/zz-drover-restore.conf"
@@ -17,8 +16,8 @@
 WRAP(backend_restart);
 
 static struct server_change changes[SERVER_CHANGES_MAX];
-/* The operand of the next step. */
-static char operand[sizeof(((struct row_step *)NULL)->operand)];
+/* The input of the next step. */
+static struct step_input input;
 
 int
 __wrap_backend_restart(const struct step_context *asked)
@@ -361,11 +360,10 @@ compare(void)
 static size_t
 approve_offer(void)
 {
-	struct row_step step = { .operation = OPERATION_SETTINGS_RESTORE };
 	size_t count = compare();
 
-	terms_put_offer(&step, server_change_digest_offer(changes, count));
-	str_clip(operand, sizeof(operand), step.operand);
+	input = (struct step_input){
+	    .number = server_change_digest_offer(changes, count) };
 	return count;
 }
 
@@ -381,7 +379,7 @@ break_unit(void)
 	host_reset();
 	host_remove("working");
 	host_remove(".config");
-	operand[0] = '\0';
+	memset(&input, 0, sizeof(input));
 	server = host_spawn_as(1, "ollama serve");
 	host_join_unit(server);
 	host_put_proc(server, "environ", "OLLAMA_NUM_PARALLEL=1");
@@ -403,7 +401,7 @@ run_step(builtin_function *operation, int64_t plan)
 	host.commands[0] = host.report[0] = '\0';
 	return operation(&(struct step_context){ .config = &host_config,
 	    .state_directory = host_scratch, .target = "n1/one",
-	    .argument = operand, .plan = plan });
+	    .argument = input.operand, .number = input.number, .plan = plan });
 }
 
 static const char *
@@ -523,7 +521,7 @@ only_the_approved_offer_is_restored(void)
 	/* Neither the order nor a setting that is left alone matters. */
 	define_unit(FAILED, "TZ=a GOMAXPROCS=1 OLLAMA_NUM_PARALLEL=64", "100");
 	CU_ASSERT_EQUAL(compare(), 3);
-	APPEND(operand, " big small");
+	APPEND(input.operand, "big small");
 	CU_ASSERT_EQUAL(run_step(settings_restore, 7), STEP_CODE_DONE);
 	CU_ASSERT_TRUE(str_has_suffix(host.commands, "one with big small\n"));
 	host_remove("owners/one.json");
@@ -536,7 +534,7 @@ a_step_without_a_digest_is_refused(void)
 	break_unit();
 	define_unit(FAILED, BROKEN, "100");
 	CU_ASSERT_EQUAL(compare(), 2);
-	operand[0] = '\0';
+	memset(&input, 0, sizeof(input));
 	expect_refusal("the settings to restore may have changed since the "
 	    "plan was proposed");
 	host_remove("owners/one.json");
