@@ -1,8 +1,6 @@
 # Persistent storage.  Each SQL schema is compiled into the library as a
 # string.
-foreach(schema schema schema-2 schema-3 schema-4 schema-5
-	schema-6 schema-alias schema-bar schema-meta schema-pin schema-placement
-	schema-embedding schema-host schema-seat)
+foreach(schema schema schema-2 schema-3 schema-4 schema-5 schema-6 schema-14)
 	set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
 		${schema}.sql)
 	file(READ ${schema}.sql bytes HEX)

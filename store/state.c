@@ -115,111 +115,100 @@ insert_meta(sqlite3 *db)
 	return error;
 }
 
-static int
-set_version(sqlite3 *db, int64_t version)
-{
-	char sql[64];
+/* The columns that releases added to versions 6 to 13 without a migration. */
+static const struct {
+	const char	*table, *name;
+	bool		 is_text;
+} columns_14[] = {
+	{ "key", "tokens_per_day", false },
+	{ "key", "tokens_per_month", false },
+	{ "key", "hosted", false },
+	{ "key", "old_hash", true },
+	{ "key", "old_expires_ms", false },
+	{ "node", "agentless", false },
+	{ "node", "intermittent", false },
+	{ "node", "typed", false },
+	{ "node", "absence", false },
+	{ "node", "wake_address", true },
+	{ "node", "silent_ms", false },
+	{ "node", "silent_offset", false },
+	{ "node", "silent_bytes", false },
+	{ "fault", "typed", false },
+	{ "fault", "repair_note", true },
+	{ "fault", "note_bytes", false },
+	{ "prediction", "typed", false },
+	{ "prediction", "unproven", false },
+	{ "prediction", "measurements", true },
+	{ "plan", "typed", false },
+	{ "plan", "end_code", false },
+	{ "plan", "measurements", true },
+	{ "plan", "series_id", false },
+	{ "plan", "series_model", true },
+	{ "plan", "series_version", true },
+	{ "plan", "series_tolerance", false },
+	{ "plan", "series_rest", true },
+	{ "step", "typed", false },
+	{ "step", "operand", true },
+	{ "step", "flags", false },
+	{ "step", "number", false },
+	{ "step", "measurements", true },
+	{ "audit", "typed", false },
+	{ "audit", "notice_kind", false },
+	{ "audit", "notice_receiver", true },
+	{ "audit", "notice_plan", false },
+	{ "audit", "notice_severity", false },
+};
 
-	str_setf(sql, sizeof(sql), "PRAGMA user_version = %d", (int)version);
-	return sql_run(db, sql);
+/* SQLite has no ADD COLUMN IF NOT EXISTS. */
+static int
+add_columns_14(sqlite3 *db)
+{
+	int64_t count;
+	char sql[192];
+	int error = 0;
+
+	for (size_t i = 0; error == 0 && i < ARRAY_SIZE(columns_14); i++) {
+		str_setf(sql, sizeof(sql), "SELECT count(*) FROM "
+		    "pragma_table_info('%s') WHERE name = '%s'",
+		    columns_14[i].table, columns_14[i].name);
+		error = sql_number(db, sql, &count);
+		if (error != 0 || count > 0)
+			continue;
+		str_setf(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s %s",
+		    columns_14[i].table, columns_14[i].name,
+		    columns_14[i].is_text ? "TEXT NOT NULL DEFAULT ''" :
+		    "INTEGER NOT NULL DEFAULT 0");
+		error = sql_run(db, sql);
+	}
+	return error;
 }
 
 /*
- * Each migration upgrades the file by one version, in its own transaction.
- * Never change a migration that has been released.
+ * The migration to each version.  Never change one that has been released.
+ * Versions 7 to 13 have none, because they only locked out older releases.
  */
-static const unsigned char *const migrations[] = {
-	schema, schema_2, schema_3, schema_4, schema_5, schema_6,
+static const unsigned char *const migrations[STATE_VERSION + 1] = {
+	[1] = schema, [2] = schema_2, [3] = schema_3, [4] = schema_4,
+	[5] = schema_5, [6] = schema_6, [14] = schema_14,
 };
 
 /* Run a migration and set the file's version, in one transaction. */
 static int
-run_migration(sqlite3 *db, const unsigned char *sql, int64_t version)
+run_migration(sqlite3 *db, int version)
 {
 	int error = sql_run(db, "BEGIN IMMEDIATE");
+	char finish[64];
 
+	str_setf(finish, sizeof(finish), "PRAGMA user_version = %d; COMMIT",
+	    version);
+	if (error == 0 && version == 14)
+		error = add_columns_14(db);
 	if (error == 0)
-		error = sql_run(db, (const char *)sql);
-	if (error == 0 && sql == schema)
+		error = sql_run(db, (const char *)migrations[version]);
+	if (error == 0 && version == 1)
 		error = insert_meta(db);
 	if (error == 0)
-		error = set_version(db, version);
-	if (error == 0)
-		error = sql_run(db, "COMMIT");
-	if (error != 0)
-		sql_run(db, "ROLLBACK");
-	return error;
-}
-
-/* Apply the schema changes of versions 7 and later, where they are missing. */
-static int
-add_compatible(sqlite3 *db, int64_t version)
-{
-	int64_t old = 0, columns = 0;
-	int error = sql_run(db, (const char *)schema_pin);
-
-	if (error == 0)
-		error = sql_run(db, (const char *)schema_placement);
-	if (error == 0)
-		error = sql_run(db, (const char *)schema_bar);
-	if (error == 0)
-		error = sql_run(db, (const char *)schema_embedding);
-	if (error == 0)
-		error = sql_run(db, (const char *)schema_meta);
-	if (error == 0)
-		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
-		    "WHERE name = 'key' AND sql LIKE '%old_hash%'", &columns);
-	if (error == 0 && columns == 0)
-		error = run_migration(db, schema_alias, version);
-	if (error == 0)
-		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
-		    "WHERE name = 'node' AND "
-		    "sql LIKE '%seat BETWEEN 0 AND 1)%'", &old);
-	if (error == 0 && old != 0)
-		error = run_migration(db, schema_seat, version);
-	if (error == 0)
-		error = sql_number(db, "SELECT count(*) FROM sqlite_schema "
-		    "WHERE name = 'node' AND sql LIKE '%agentless%'", &columns);
-	return error == 0 && columns == 0 ?
-	    run_migration(db, schema_host, version) : error;
-}
-
-static int
-add_missing_column(sqlite3 *db, const char *table,
-    const struct row_field *field)
-{
-	int64_t count = 0;
-	char sql[192];
-	int error;
-
-	str_setf(sql, sizeof(sql), "SELECT count(*) FROM "
-	    "pragma_table_info('%s') WHERE name = '%s'", table, field->name);
-	error = sql_number(db, sql, &count);
-	if (error != 0 || count > 0)
-		return error;
-	str_setf(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s %s", table,
-	    field->name, field->capacity > 0 ? "TEXT NOT NULL DEFAULT ''" :
-	    "INTEGER NOT NULL DEFAULT 0");
-	return sql_run(db, sql);
-}
-
-/* Add the typed fields of rows.def. */
-static int
-add_typed_columns(sqlite3 *db)
-{
-	const struct row_kind *kind;
-	int error = sql_run(db, "BEGIN");
-	size_t table, i;
-
-	for (table = 0; table < ROW_TABLES; table++) {
-		kind = row_kind((enum row_table)table);
-		for (i = kind->count - kind->typed;
-		    error == 0 && i < kind->count; i++)
-			error = add_missing_column(db, kind->name,
-			    &kind->fields[i]);
-	}
-	if (error == 0)
-		error = sql_run(db, "COMMIT");
+		error = sql_run(db, finish);
 	if (error != 0)
 		sql_run(db, "ROLLBACK");
 	return error;
@@ -231,17 +220,12 @@ state_migrate(sqlite3 *db)
 	int64_t version;
 	int error = sql_number(db, "PRAGMA user_version", &version);
 
-	if (error == 0 && (version < 0 || version > STATE_VERSION_NEWEST))
+	if (error == 0 && (version < 0 || version > STATE_VERSION))
 		return -ENOTSUP;
-	for (; error == 0 && (size_t)version < ARRAY_SIZE(migrations);
-	    version++)
-		error = run_migration(db, migrations[version], version + 1);
-	if (error == 0)
-		error = add_compatible(db, version);
-	if (error == 0)
-		error = add_typed_columns(db);
-	return error == 0 && version < STATE_VERSION ?
-	    set_version(db, STATE_VERSION) : error;
+	while (error == 0 && ++version <= STATE_VERSION)
+		if (migrations[version] != NULL)
+			error = run_migration(db, (int)version);
+	return error;
 }
 
 static int
@@ -460,11 +444,8 @@ store_in_transaction(struct state *state, const struct changes *changes)
 	int error = 0;
 	size_t i;
 
-	for (i = 0; error == 0 && i < changes->count; i++) {
+	for (i = 0; error == 0 && i < changes->count; i++)
 		error = store_change(state, &changes->list[i]);
-		if (error == 0 && changes->list[i].table == ROW_TABLE_EMBEDDING)
-			error = set_version(state->db, STATE_VERSION_NEWEST);
-	}
 	if (error == 0)
 		error = state_prune(state->db, &changes->meta);
 	state->last = changes->meta;

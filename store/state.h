@@ -21,13 +21,8 @@
 
 #include "rules/apply.h"
 
-/* The user_version of an open file, which the previous release also knows. */
-#define STATE_VERSION		13
-/*
- * The version once the weights of an embedding model have been recorded.  The
- * previous release would omit that row from the checksum and report damage.
- */
-#define STATE_VERSION_NEWEST	14
+/* The user_version of an open file, and the number of the last migration. */
+#define STATE_VERSION		14
 
 /*
  * The audit records of this many recent log entries are always kept.  Of the

@@ -16,6 +16,13 @@
 /* Offsets of the SQLite header bytes that select WAL mode. */
 #define WRITE_VERSION_BYTE	18
 #define READ_VERSION_BYTE	19
+/* The offset of the lowest byte of user_version. */
+#define USER_VERSION_BYTE	63
+/*
+ * The newest version that RELEASE_PREVIOUS accepts in a snapshot.  Up to
+ * FEATURE_PREVIOUS, version 14 adds only an empty table to it.
+ */
+#define VERSION_PREVIOUS	13
 
 static int
 copy_database(sqlite3 *to, sqlite3 *from)
@@ -233,6 +240,9 @@ state_snapshot(struct state *state, void **bytes, size_t *size)
 {
 	sqlite3_int64 length = 0;
 	unsigned char *image = sqlite3_serialize(state->db, "main", &length, 0);
+	struct state_meta meta;
+	bool is_previous = sql_read_meta(state->db, &meta) == 0 &&
+	    meta.feature_level <= FEATURE_PREVIOUS;
 
 	if (!state->in_batch)
 		(void)sql_run(state->db, "ROLLBACK");
@@ -240,11 +250,13 @@ state_snapshot(struct state *state, void **bytes, size_t *size)
 	*bytes = NULL;
 	if (image == NULL)
 		return -ENOMEM;
-	if (length > READ_VERSION_BYTE)
+	if (length > USER_VERSION_BYTE)
 		*bytes = malloc((size_t)length);
 	if (*bytes != NULL) {
 		/* An image in WAL mode cannot be opened from memory. */
 		image[WRITE_VERSION_BYTE] = image[READ_VERSION_BYTE] = 1;
+		if (is_previous)
+			image[USER_VERSION_BYTE] = VERSION_PREVIOUS;
 		memcpy(*bytes, image, (size_t)length);
 		*size = (size_t)length;
 	}

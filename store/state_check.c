@@ -53,7 +53,7 @@ state_audit_read(struct state *state, const struct state_audit_query *query,
 struct chain {
 	unsigned char		hash[DIGEST_BYTES];
 	struct row_bytes	bytes;
-	sqlite3_stmt		*gap;	/* NULL if the log has no gaps */
+	sqlite3_stmt		*gap;	/* finds a gap between two IDs */
 	int64_t			last_id;
 };
 
@@ -106,7 +106,7 @@ verify_rows(sqlite3_stmt *statement, struct chain *chain, int64_t *rows,
 	while (error == 0 && (result = sqlite3_step(statement)) == SQLITE_ROW) {
 		*first_bad = sqlite3_column_int64(statement, 0);
 		error = sql_read_row(statement, ROW_TABLE_AUDIT, &row);
-		if (error == 0 && chain->gap != NULL)
+		if (error == 0)
 			error = skip_gap(chain, row.id);
 		if (error == 0)
 			error = verify_row(chain, &row);
@@ -123,14 +123,11 @@ state_verify_audit_of(sqlite3 *db, int64_t *rows, int64_t *first_bad)
 	struct chain chain = { .hash = { 0 } };
 	sqlite3_stmt *statement = NULL;
 	struct state_meta meta;
-	int64_t has_gaps = 0;
 	int error = sql_read_meta(db, &meta);
 
 	*rows = 0;
 	*first_bad = 0;
 	if (error == 0)
-		error = state_has_gaps(db, &has_gaps);
-	if (error == 0 && has_gaps)
 		error = sql_prepare(db, "SELECT hash FROM audit_gap "
 		    "WHERE id > ?1 AND id < ?2", &chain.gap);
 	if (error == 0)
@@ -231,7 +228,7 @@ state_check_version(sqlite3 *db, char *why, size_t size)
 		    "not a drover state database");
 	if (error == -EUCLEAN)
 		return report_corruption(why, size, sqlite3_errmsg(db));
-	return error == 0 && version > STATE_VERSION_NEWEST ? -ENOTSUP : error;
+	return error == 0 && version > STATE_VERSION ? -ENOTSUP : error;
 }
 
 int
@@ -241,8 +238,7 @@ state_check(sqlite3 *db, char *why, size_t size)
 	int error = sql_number(db, "PRAGMA user_version", &version);
 
 	why[0] = '\0';
-	if (error == 0 && (version < STATE_VERSION ||
-	    version > STATE_VERSION_NEWEST))
+	if (error == 0 && version != STATE_VERSION)
 		return version > STATE_VERSION ? -ENOTSUP :
 		    report_corruption(why, size, "not a drover state database");
 	if (error == 0)

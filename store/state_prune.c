@@ -10,14 +10,6 @@
 #define INTERVAL_ENTRIES	64
 #define BATCH_ENTRIES		128
 
-static const char allow_gaps[] =
-	"CREATE TABLE audit_gap (id INTEGER PRIMARY KEY, hash TEXT NOT NULL) "
-	"STRICT;"
-	"DROP TRIGGER IF EXISTS audit_is_never_deleted;"
-	"CREATE TRIGGER audit_is_never_deleted BEFORE DELETE ON audit "
-	"WHEN OLD.id NOT IN (SELECT id FROM audit_gap) "
-	"BEGIN SELECT RAISE(ABORT, 'audit is append-only'); END";
-
 /* The newest entry always remains, because the meta row has its hash. */
 static const char select_entries[] =
 	"SELECT id, max(at_ms), min(actor GLOB 'drover/*' OR "
@@ -39,13 +31,6 @@ struct prune_batch {
 	int64_t	ids[BATCH_ENTRIES];
 	size_t	count;
 };
-
-int
-state_has_gaps(sqlite3 *db, int64_t *has_gaps)
-{
-	return sql_number(db, "SELECT count(*) FROM sqlite_schema "
-	    "WHERE name = 'audit_gap'", has_gaps);
-}
 
 /* Add the entries above an ID that have expired: all, or only drover's own. */
 static int
@@ -93,7 +78,7 @@ int
 state_prune(sqlite3 *db, const struct state_meta *meta)
 {
 	struct prune_batch batch = { .count = 0 };
-	int64_t has_gaps = 0, after = 0;
+	int64_t after = 0;
 	int error;
 	size_t i;
 
@@ -101,9 +86,7 @@ state_prune(sqlite3 *db, const struct state_meta *meta)
 	    meta->applied_index <= STATE_AUDIT_ENTRIES ||
 	    meta->applied_index % INTERVAL_ENTRIES != 0)
 		return 0;
-	error = state_has_gaps(db, &has_gaps);
-	if (error == 0 && has_gaps)
-		error = sql_number(db, "SELECT max(id) FROM audit_gap", &after);
+	error = sql_number(db, "SELECT max(id) FROM audit_gap", &after);
 	if (error == 0)
 		error = find_expired(db, meta, 0, false, &batch);
 	if (batch.count > 0)
@@ -112,8 +95,6 @@ state_prune(sqlite3 *db, const struct state_meta *meta)
 		error = find_expired(db, meta, after, true, &batch);
 	if (error != 0 || batch.count == 0)
 		return error;
-	if (!has_gaps)
-		error = sql_run(db, allow_gaps);
 	for (i = 0; error == 0 && i < ARRAY_SIZE(delete_entry); i++)
 		error = run_for_batch(db, delete_entry[i], &batch);
 	return error;

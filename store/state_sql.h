@@ -82,7 +82,5 @@ int	state_acquire_lock(const char *path, int *lock);
  * describes.  Every member deletes the same records at the same entry.
  */
 int	state_prune(sqlite3 *db, const struct state_meta *meta);
-/* Set *has_gaps to 1 if audit records have ever been deleted, or else to 0. */
-int	state_has_gaps(sqlite3 *db, int64_t *has_gaps);
 
 #endif

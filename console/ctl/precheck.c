@@ -18,8 +18,6 @@
 #include "tls/certified_name.h"
 
 #define QUERY_MS	10000
-/* The first release that opens the format STATE_VERSION. */
-#define FORMAT_SINCE	"0.10.0"
 
 /* Return the version that has last run with this state. */
 static const char *
@@ -43,12 +41,10 @@ check_version(const char *version, const char *directory,
 {
 	const char *needed = DROVER_VERSION;
 
-	if (state != NULL && format <= STATE_VERSION &&
-	    state_meta(state)->feature_level <= FEATURE_PREVIOUS) {
-		/* The last version may return if it knows the format. */
+	if (state != NULL && format < STATE_VERSION) {
+		/* This version has not run yet, so the last one may return. */
 		needed = find_own_version(directory, state);
-		if (!release_is_too_old(needed) || (format == STATE_VERSION &&
-		    release_compare(needed, FORMAT_SINCE) < 0))
+		if (!release_is_too_old(needed))
 			needed = RELEASE_PREVIOUS;
 	}
 	if (release_compare(version, needed) > (state != NULL ? -1 : 0))

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Nodes are upgraded and then downgraded to the released version.  The release
-# must read the data that this version stored, and work with the other nodes.
+# must rebuild its state from the log and the snapshot that this version stored,
+# and work with the other nodes.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"

@@ -93,19 +93,20 @@ echo "backends: [{name: a, url: 'http://127.0.0.1:1', key_file: $work/key}]" \
     fail "the key file is not named: $(cat "$work/err")"
 
 # The version that has last run may return, but no other that is too old.
-python3 -S - "$work/former/state/state.db" <<'END'
-import sqlite3, sys
-sqlite3.connect(sys.argv[1]).executescript(
-    "UPDATE node SET version = '0.14.0'; UPDATE meta SET feature_level = 25")
-END
+change_former() {
+	python3 -S - "$work/former/state/state.db" "$1" <<-'END'
+	import sqlite3, sys
+	sqlite3.connect(sys.argv[1]).executescript(sys.argv[2])
+	END
+}
+change_former "UPDATE node SET version = '0.14.0';
+    UPDATE meta SET feature_level = 25; PRAGMA user_version = 13"
 expect 0 former install 0.14.0
 expect 3 former install 0.13.0
 # It may not return once this version has changed the format.
-python3 -S - "$work/former/state/state.db" <<'END'
-import sqlite3, sys
-sqlite3.connect(sys.argv[1]).executescript("UPDATE node SET version = '0.5.1'")
-END
-expect 3 former install 0.5.1
+change_former "PRAGMA user_version = 14"
+expect 3 former install 0.14.0
+expect 3 former install 0.18.0
 
 run_node n1
 await "the advice to be accepted" ctl n1 cluster role n1 plain

@@ -42,6 +42,7 @@ election_timeout=5s
 # Upgrade or downgrade a node, as described in drover-deployment(7).
 change() {
 	stop_node "$1"
+	[ "${version[$1]} $2" != "new old" ] || rm -f "$work/$1"/state/state.db*
 	version[$1]=$2
 	echo "== restarting with the $2 version" >>"$work/$1.log"
 	come_back "$1"

@@ -5,9 +5,11 @@ drover_unit_test(store-state SOURCES state.c LIBS store-place)
 drover_unit_test(store-checkpoint SOURCES checkpoint.c LIBS store-place)
 drover_unit_test(store-versions SOURCES versions.c LIBS store-place)
 drover_unit_test(store-typed SOURCES typed.c old_texts.c LIBS store-place)
-target_compile_definitions(test-store-typed PRIVATE
-	FORMAT_11="${CMAKE_CURRENT_SOURCE_DIR}/format-11.sql"
-	FORMAT_12="${CMAKE_CURRENT_SOURCE_DIR}/format-12.sql")
+foreach(test test-store-versions test-store-typed)
+	target_compile_definitions(${test} PRIVATE
+		FORMAT_11="${CMAKE_CURRENT_SOURCE_DIR}/format-11.sql"
+		FORMAT_12="${CMAKE_CURRENT_SOURCE_DIR}/format-12.sql")
+endforeach()
 drover_unit_test(store-killed SOURCES killed.c LIBS store-place)
 drover_unit_test(store-requests SOURCES requests.c LIBS drover-store)
 drover_unit_test(store-usage SOURCES usage.c LIBS drover-store)

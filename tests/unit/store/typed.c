@@ -304,7 +304,8 @@ static void
 failed_migration_is_rolled_back(void)
 {
 	open_format_11();
-	CU_ASSERT_EQUAL(sql_run(state->db, "DROP TABLE plan"), 0);
+	CU_ASSERT_EQUAL(sql_run(state->db,
+	    "DROP TABLE plan; PRAGMA user_version = 11"), 0);
 	CU_ASSERT_NOT_EQUAL(state_migrate(state->db), 0);
 	CU_ASSERT_TRUE(sqlite3_get_autocommit(state->db));
 	state_close(state);

@@ -1,8 +1,10 @@
 /* Check the migration of older state databases, and the order of releases. */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "lib/file.h"
 #include "lib/util.h"
 #include "rules/reply.h"
 #include "store/releases.h"
@@ -143,14 +145,15 @@ version_of_state(void)
 }
 
 static void
-raise_level(void)
+raise_level(int64_t level)
 {
 	struct entry entry;
 
-	begin_entry(&entry, ENTRY_FEATURE_LEVEL, "level");
+	begin_entry(&entry, ENTRY_FEATURE_LEVEL,
+	    level == FEATURE_NEWEST ? "newest" : "level");
 	as_system(&entry);
-	entry_add_number(&entry, ARGUMENT_LEVEL, FEATURE_MISHAPS);
-	entry_add_fact(&entry, FACT_VOTERS_LEVEL, "", FEATURE_MISHAPS);
+	entry_add_number(&entry, ARGUMENT_LEVEL, level);
+	entry_add_fact(&entry, FACT_VOTERS_LEVEL, "", level);
 	apply_entry(&entry);
 }
 
@@ -175,11 +178,12 @@ version_6_gains_the_later_tables(void)
 	char hash[65] = "";
 
 	begin(55);
-	raise_level();
+	raise_level(FEATURE_MISHAPS);
 	begin_entry(&key, ENTRY_KEY_PUT, "key");
 	entry_add_target(&key, "shop");
 	entry_add_text(&key, ARGUMENT_HASH, memset(hash, 'a', 64));
 	apply_entry(&key);
+	drop_typed_columns(run.state->db);
 	CU_ASSERT_EQUAL(sql_run(run.state->db, "DROP TABLE alias;"
 	    "DROP TABLE pin; DROP TABLE placement; DROP TABLE bar;"
 	    "ALTER TABLE node DROP COLUMN agentless;"
@@ -196,22 +200,81 @@ version_6_gains_the_later_tables(void)
 	run_end(&run);
 }
 
-/* Until then, the previous release can open the file. */
+/* Check the format of a snapshot, and that installing it changes nothing. */
 static void
-embedding_raises_the_version(void)
+check_snapshot(int64_t expected_format)
 {
-	struct row_embedding row = { 0 };
-	struct row_change change = { .table = ROW_TABLE_EMBEDDING, .put = true,
-		.row = &row };
+	struct cluster_state *state;
+	int64_t format;
+	size_t size;
+	void *bytes;
 
+	CU_ASSERT_EQUAL(version_of_state(), STATE_VERSION);
+	CU_ASSERT_EQUAL_FATAL(state_snapshot(run.state, &bytes, &size), 0);
+	CU_ASSERT_EQUAL(state_restore_snapshot(run.state, bytes, size,
+	    &report), 0);
+	CU_ASSERT_EQUAL(version_of_state(), STATE_VERSION);
+	reopen_and_compare();
+	free(bytes);
+
+	CU_ASSERT_EQUAL(back_up(run.state, place_of("backup")), 0);
+	CU_ASSERT_EQUAL(state_peek(place_of("backup"), &state, &format), 0);
+	CU_ASSERT_EQUAL(format, expected_format);
+	state_drop(state);
+}
+
+/* A member with RELEASE_PREVIOUS refuses any later format. */
+static void
+snapshot_suits_the_feature_level(void)
+{
 	begin(55);
 	register_node("n1");
-	CU_ASSERT_EQUAL(version_of_state(), STATE_VERSION);
-	CU_ASSERT_EQUAL(state_store(run.state, &(struct changes){
-	    .list = &change, .count = 1, .meta = *state_meta(run.shared) }), 0);
-	CU_ASSERT_EQUAL(state_migrate(run.state->db), 0);
-	CU_ASSERT_EQUAL(version_of_state(), STATE_VERSION_NEWEST);
+	raise_level(FEATURE_PREVIOUS);
+	check_snapshot(13);
+	raise_level(FEATURE_NEWEST);
+	check_snapshot(STATE_VERSION);
 	run_end(&run);
+}
+
+/* Return the columns, indexes and triggers of a file after its migration. */
+static char *
+describe_migrated(const char *dump)
+{
+	static char sql[65536];
+	sqlite3_stmt *statement;
+	sqlite3 *db;
+	char *text;
+
+	CU_ASSERT_EQUAL_FATAL(sqlite3_open(":memory:", &db), SQLITE_OK);
+	if (dump != NULL) {
+		CU_ASSERT_FATAL(file_read_text(dump, 0, sql, sizeof(sql)) > 0);
+		CU_ASSERT_EQUAL(sql_run(db, sql), 0);
+	}
+	CU_ASSERT_EQUAL(state_migrate(db), 0);
+	CU_ASSERT_EQUAL_FATAL(sql_prepare(db, "SELECT group_concat(line) FROM "
+	    "(SELECT printf('%s %s %s %d %s', s.name, c.name, c.type, "
+	    "c.\"notnull\", c.dflt_value) AS line FROM sqlite_schema s LEFT "
+	    "JOIN pragma_table_info(s.name) c ORDER BY s.name, c.cid)",
+	    &statement), 0);
+	CU_ASSERT_EQUAL_FATAL(sqlite3_step(statement), SQLITE_ROW);
+	text = strdup((const char *)sqlite3_column_text(statement, 0));
+	sqlite3_finalize(statement);
+	sqlite3_close(db);
+	return text;
+}
+
+static void
+old_and_new_files_have_one_schema(void)
+{
+	char *created = describe_migrated(NULL);
+	char *from_11 = describe_migrated(FORMAT_11);
+	char *from_12 = describe_migrated(FORMAT_12);
+
+	CU_ASSERT_STRING_EQUAL(from_11, created);
+	CU_ASSERT_STRING_EQUAL(from_12, created);
+	free(created);
+	free(from_11);
+	free(from_12);
 }
 
 /* Restore the earlier constraint, which allowed only seat values 0 and 1. */
@@ -227,7 +290,8 @@ make_seats_old(void)
 	    "ALTER TABLE node DROP COLUMN intermittent;"
 	    "PRAGMA writable_schema = ON; "
 	    "UPDATE sqlite_schema SET sql = replace(sql, "
-	    "'seat BETWEEN 0 AND 2', 'seat BETWEEN 0 AND 1')"), 0);
+	    "'seat BETWEEN 0 AND 2', 'seat BETWEEN 0 AND 1');"
+	    "PRAGMA user_version = 6"), 0);
 	sqlite3_close(db);
 }
 
@@ -243,7 +307,7 @@ migrated_node_can_be_designated_member(void)
 	make_seats_old();
 	CU_ASSERT_EQUAL_FATAL(state_open(&run.state, place_of("state"),
 	    &report), 0);
-	raise_level();
+	raise_level(FEATURE_MISHAPS);
 	begin_entry(&entry, ENTRY_NODE_SEAT, "seat");
 	entry_add_target(&entry, "n1");
 	entry_add_number(&entry, ARGUMENT_SEAT, SEAT_MEMBER);
@@ -367,7 +431,10 @@ static const struct suite_test tests[] = {
 	    migration_preserves_checksum_of_nodes },
 	{ "version 6 gains the later tables",
 	    version_6_gains_the_later_tables },
-	{ "an embedding raises the version", embedding_raises_the_version },
+	{ "a snapshot suits the feature level",
+	    snapshot_suits_the_feature_level },
+	{ "old and new files have one schema",
+	    old_and_new_files_have_one_schema },
 	{ "a migrated node can be designated a member",
 	    migrated_node_can_be_designated_member },
 	{ "releases compare by number", releases_compare_by_number },

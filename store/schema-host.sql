@@ -1,3 +1,0 @@
--- Hosts without droverd.
-ALTER TABLE node ADD COLUMN agentless INTEGER NOT NULL DEFAULT 0;
-ALTER TABLE node ADD COLUMN intermittent INTEGER NOT NULL DEFAULT 0;
