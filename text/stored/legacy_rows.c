@@ -133,6 +133,10 @@ legacy_fill_plan(struct drover_plan_row *row)
 {
 	const char *parts = row->risk_parts, *item = row->guards;
 
+	/* A change of the clock moves the deadline, so it is not exact. */
+	if (row->decide_by - row->proposed >
+	    LEGACY_NO_DEADLINE_MS / 2 * NS_PER_MS)
+		row->decide_by = 0;
 	if (row->typed)
 		return;
 	row->has_impact = strchr(row->impact, ':') != NULL;

@@ -4,6 +4,9 @@
 
 #include <drover/rows.h>
 
+/* Below feature level 27, a plan without a deadline shows one this far away. */
+#define LEGACY_NO_DEADLINE_MS	(INT64_C(365) * 24 * 3600 * 1000)
+
 /*
  * Derive the typed columns that the console uses from the row's texts, unless
  * they are already set.

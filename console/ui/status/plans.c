@@ -121,9 +121,6 @@ plan_takes(const struct drover_plan_row *plan, const char *event)
 	} edges[] = {
 #define PLAN_EDGE(FROM, EVENT, TO)	{DROVER_PLAN_STATE_##FROM, #EVENT},
 #include <drover/tables/plan_edges.def>
-
-/* A deadline that is this far away is not shown. */
-#define FAR_NS	(INT64_C(30) * 24 * 3600 * NS_PER_S)
 #undef PLAN_EDGE
 	};
 	size_t i;
@@ -272,7 +269,7 @@ format_proposed(const struct drover_plan_row *plan, int64_t now_ns,
 		str_fmt(text, size, "awaits approval, %lld of %lld given",
 		    (long long)plan->approvals,
 		    (long long)plan->approvals_needed);
-	if (plan->veto_until == 0 && plan->decide_by - now_ns < FAR_NS)
+	if (plan->veto_until == 0 && plan->decide_by != 0)
 		str_add(text, size, ", %s left",
 		    FORMAT_SPAN(plan->decide_by - now_ns));
 }

@@ -45,7 +45,7 @@ const struct healer_try *healer_find_attempt(
  */
 bool	plan_queue_is_open_ended(const struct cluster_state *state,
 	    const struct row_plan *plan);
-/* Return the cluster time at which the leader lets a waiting plan expire. */
+/* Return the cluster time at which a waiting plan expires, or 0 for never. */
 int64_t	plan_queue_get_deadline_ms(const struct cluster_state *state,
 	    const struct row_plan *plan);
 /*

@@ -10,9 +10,7 @@
 #include "rules/batch.h"
 #include "rules/guard.h"
 #include "rules/plan_work.h"
-
-/* Programs compare a plan's deadline with the time, so every plan has one. */
-#define OPEN_ENDED_MS	(INT64_C(365) * 24 * 3600 * 1000)
+#include "text/stored/legacy_rows.h"
 
 /*
  * Return whether the plan only waits for its turn, behind plans that succeed.
@@ -65,8 +63,10 @@ int64_t
 plan_queue_get_deadline_ms(const struct cluster_state *state,
     const struct row_plan *plan)
 {
+	/* The console of RELEASE_PREVIOUS would show 0 as overdue. */
 	if (plan_queue_is_open_ended(state, plan))
-		return plan->proposed_ms + OPEN_ENDED_MS;
+		return state_meta(state)->feature_level > FEATURE_PREVIOUS ? 0 :
+		    plan->proposed_ms + LEGACY_NO_DEADLINE_MS;
 	return tuning_plan_is_offer(state, plan) ?
 	    plan->proposed_ms + TUNING_OFFER_MS :
 	    MAX(plan->decide_by_ms, plan->veto_until_ms);
@@ -78,9 +78,8 @@ is_due(const struct cluster_state *state, const struct row_plan *plan,
 {
 	/* The first of two approvals lasts no longer than a single one. */
 	if (plan_queue_is_open_ended(state, plan))
-		return now_ms >= plan_queue_get_deadline_ms(state, plan) ||
-		    (plan->state == PLAN_STATE_PROPOSED &&
-		    has_old_approval(state, plan, now_ms));
+		return plan->state == PLAN_STATE_PROPOSED &&
+		    has_old_approval(state, plan, now_ms);
 	if (tuning_plan_is_offer(state, plan) &&
 	    now_ms < plan->proposed_ms + TUNING_OFFER_MS)
 		return false;

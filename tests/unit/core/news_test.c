@@ -7,6 +7,7 @@
 
 #include <drover/rows.h>
 
+#include "core/heal/healer_parts.h"
 #include "core/notify/notice.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
@@ -213,6 +214,21 @@ a_waiting_plan_follows_the_policy(void)
 		CU_ASSERT_EQUAL(count_plans(), cases[i].plans);
 		end_news();
 	}
+}
+
+static void
+a_waiting_plan_has_no_deadline(void)
+{
+	struct state_meta meta;
+
+	begin_crash();
+	CU_ASSERT_EQUAL(plan_queue_get_deadline_ms(door.state, plan_at(0)), 0);
+	meta = *state_meta(door.state);
+	meta.feature_level = FEATURE_PREVIOUS;
+	state_set_meta(door.state, &meta);
+	CU_ASSERT_EQUAL(plan_queue_get_deadline_ms(door.state, plan_at(0)),
+	    plan_at(0)->proposed_ms + INT64_C(365) * 86400000);
+	end_news();
 }
 
 static void
@@ -504,6 +520,7 @@ a_brief_restart_does_not_lengthen_an_outage(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a waiting plan has no deadline", a_waiting_plan_has_no_deadline },
 	{ "a late stop keeps the plan", a_late_stop_keeps_the_plan },
 	{ "the first of two approvals expires",
 	    the_first_of_two_approvals_expires },

@@ -325,6 +325,30 @@ blocked_plan_shows_current_guard_values(void)
 }
 
 static void
+check_deadline(int64_t decide_by, const char *expected)
+{
+	struct drover_plan_row plan = {.state = DROVER_PLAN_STATE_PROPOSED,
+		.typed = true, .proposed = FIXTURE_NOW_NS,
+		.decide_by = decide_by};
+	char text[192];
+
+	legacy_fill_plan(&plan);
+	plan_phrase(&plan, FIXTURE_NOW_NS, text, sizeof(text));
+	CU_ASSERT_STRING_EQUAL(text, expected);
+}
+
+static void
+only_a_real_deadline_is_shown(void)
+{
+	check_deadline(FIXTURE_NOW_NS + 840 * NS_PER_S,
+	    "awaits approval, 14m00s left");
+	check_deadline(0, "awaits approval");
+	/* This is from the flight log of an older release. */
+	check_deadline(FIXTURE_NOW_NS + NS_PER_S * 365 * 86400,
+	    "awaits approval");
+}
+
+static void
 times_on_other_days_have_a_date(void)
 {
 	const int64_t day_ns = 86400 * NS_PER_S;
@@ -524,6 +548,7 @@ cut_event_is_completed(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "only a real deadline is shown", only_a_real_deadline_is_shown },
 	{ "a superseded plan is not offered", superseded_plan_is_not_offered },
 	{"plan starts with action impact and undo",
 	    plan_starts_with_action_impact_and_undo},
