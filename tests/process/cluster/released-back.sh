@@ -21,6 +21,8 @@ change n1 new
 lead n1
 act_everywhere
 administer n1
+# A backup is the same image as a snapshot, and droverctl verifies it.
+succeed old n1 backup --overwrite "$work/backup.db"
 # A starting non-member gets its view of the cluster from the leader.
 change n4 old
 show_everywhere
