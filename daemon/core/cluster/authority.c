@@ -10,14 +10,13 @@
 #include <string.h>
 
 #include "core/cluster/cluster.h"
+#include "core/cluster/previous.h"
 #include "core/state/shared_marks.h"
 #include "core/state/shared.h"
 #include "lib/str.h"
 #include "process/log.h"
 #include "rules/kind.h"
 
-/* The MESSAGE_SEAT prefix that announces a CA. */
-#define AUTHORITY	"authority "
 /* How long the leader waits for a requested CA before creating it. */
 #define DUE_MS		5000
 #define DUE_AGAIN_MS	30000
@@ -38,21 +37,17 @@ cluster_authority_send(const struct cluster *cluster, const char *node)
 {
 	char text[40];
 
-	str_setf(text, sizeof(text), AUTHORITY "%" PRId64,
-	    cluster->renewal.authority_s);
+	str_setf(text, sizeof(text), "%" PRId64, cluster->renewal.authority_s);
 	if (cluster->hello.has_log &&
 	    mark_is_there(cluster->shared, MARK_AUTHORITY))
-		(void)links_send(cluster->links, node, MESSAGE_SEAT, text,
-		    strlen(text));
+		(void)previous_send(links_send, cluster, node,
+		    MESSAGE_AUTHORITY, text);
 }
 
-bool
-cluster_authority_hear(struct peers_node *node, const char *word)
+void
+cluster_authority_receive(struct peers_node *node, const char *text)
 {
-	if (!str_has_prefix(word, AUTHORITY))
-		return false;
-	node->authority_s = strtoll(word + strlen(AUTHORITY), NULL, 10);
-	return true;
+	node->authority_s = strtoll(text, NULL, 10);
 }
 
 static bool

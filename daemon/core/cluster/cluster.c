@@ -10,6 +10,7 @@
 #include "cluster/discovery.h"
 #include "lib/version.h"
 #include "raft/transport.h"
+#include "core/cluster/previous.h"
 #include "core/state/shared_marks.h"
 #include "core/heal/step_route.h"
 #include "process/child.h"
@@ -249,12 +250,21 @@ handle_text(struct cluster *cluster, struct peers_node *node,
 	case MESSAGE_ADDRESS:
 		external_address_receive(node, text);
 		break;
-	case MESSAGE_SEAT:
-		if (!cluster_authority_hear(node, text) &&
-		    !cluster_router_key_handle_message(cluster, node, text) &&
-		    !repair_audit_receive(cluster, node, text) &&
-		    !cluster_epoch_hear(cluster, node, text))
+	case MESSAGE_ROLE:
+		if (!cluster_epoch_screen_command(cluster, node, text))
 			roles_handle_command(cluster, node, text);
+		break;
+	case MESSAGE_AUTHORITY:
+		cluster_authority_receive(node, text);
+		break;
+	case MESSAGE_REPLACE_KEY:
+		cluster_router_key_receive(cluster, node, text);
+		break;
+	case MESSAGE_REPAIR:
+		repair_audit_receive(cluster, node, text);
+		break;
+	case MESSAGE_EPOCH:
+		cluster_epoch_receive(cluster, node);
 		break;
 	case MESSAGE_CLONE:
 		clones_receive_report(cluster, text);
@@ -296,6 +306,7 @@ handle_frame(void *context, const char *name, uint16_t type, const void *bytes,
 	struct cluster *cluster = context;
 	struct peers_node *node = peers_find(&cluster->peers, name);
 
+	previous_read_message(&type, &bytes, &length);
 	if (node == NULL || !cluster_may_say(cluster, node, type))
 		return;
 	switch ((enum cluster_message)type) {

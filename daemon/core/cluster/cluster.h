@@ -25,6 +25,7 @@
  *   repair_audit.c      audit records for local repairs
  *   baseline_sync.c     copies of each node's baselines on the members
  *   usage_sync.c        usage counters, and their copies on the members
+ *   previous.c          translation for nodes of the previous release
  *
  * Whether a node has the log is fixed when its core starts.  To change that,
  * the core exits cleanly and the parent process starts a new one.
@@ -76,8 +77,7 @@ enum cluster_message {
 	MESSAGE_ASK,		/* a node name; asks when it was last heard */
 	MESSAGE_HEARD,		/* age in ms or -1, and the node name */
 	MESSAGE_ROSTER,		/* JSON list of members */
-	/* "log" opens a log, "none" abandons it; other texts have a prefix. */
-	MESSAGE_SEAT,
+	MESSAGE_ROLE,		/* "log" opens a log, "none" abandons it */
 	MESSAGE_VIEW_WANT,	/* "1" subscribes to the view, "0" cancels */
 	MESSAGE_VIEW,		/* a record; see report.h */
 	MESSAGE_ADDRESS,	/* the sender's current address */
@@ -88,7 +88,11 @@ enum cluster_message {
 	MESSAGE_USAGE_WANT,	/* JSON with "after" and "wait" */
 	MESSAGE_USAGE,		/* the response; see usage_db_changes() */
 	MESSAGE_CLONE,		/* JSON with the hosts "holder" and "clone" */
-	MESSAGE_NOTIFY		/* JSON; see core/notify/notifier.h */
+	MESSAGE_NOTIFY,		/* JSON; see core/notify/notifier.h */
+	MESSAGE_AUTHORITY,	/* start of the sender's CA, in UNIX time */
+	MESSAGE_REPLACE_KEY,	/* hash of the key to replace */
+	MESSAGE_REPAIR,		/* a repair's text, for the audit log */
+	MESSAGE_EPOCH		/* empty; adopt the sender's epoch */
 };
 
 /* A forwarded request that is awaiting its response. */
@@ -510,8 +514,8 @@ int	cluster_certify_successor(struct shared *shared,
 void	cluster_authority_load(struct cluster *cluster);
 /* Announce the start time of this node's CA to a linked node. */
 void	cluster_authority_send(const struct cluster *cluster, const char *node);
-/* Handle a MESSAGE_SEAT text.  Returns true if it announced an authority. */
-bool	cluster_authority_hear(struct peers_node *node, const char *word);
+/* Handle MESSAGE_AUTHORITY. */
+void	cluster_authority_receive(struct peers_node *node, const char *text);
 /*
  * Return a node that can sign with this node's authority, or NULL if none is
  * known.  The choice changes after each refusal.
@@ -532,9 +536,9 @@ void	cluster_authority_poll(struct cluster *cluster);
 /* Functions in router_key.c. */
 /* Close links with a replaced key.  The leader also orders the replacements. */
 void	cluster_router_key_poll(struct cluster *cluster);
-/* Handle a MESSAGE_SEAT text.  Returns true if it was such an order. */
-bool	cluster_router_key_handle_message(struct cluster *cluster,
-	    const struct peers_node *node, const char *text);
+/* Handle MESSAGE_REPLACE_KEY. */
+void	cluster_router_key_receive(struct cluster *cluster,
+	    const struct peers_node *node, const char *key);
 /* Return true if a core has a pinned key or its successor, or has no pin. */
 bool	cluster_key_is_accepted(const struct cluster_state *state,
 	    const struct identity *identity);
@@ -557,8 +561,14 @@ void	cluster_epoch_poll(struct cluster *cluster);
  * on the leader's steps.
  */
 void	cluster_epoch_check_leader(struct cluster *cluster);
-/* Handle a MESSAGE_SEAT text.  Returns false if the caller should do so. */
-bool	cluster_epoch_hear(struct cluster *cluster,
+/* Handle MESSAGE_EPOCH. */
+void	cluster_epoch_receive(struct cluster *cluster,
+	    const struct peers_node *node);
+/*
+ * Handle or drop a MESSAGE_ROLE from another epoch.  Returns false if the
+ * caller should pass it to roles_handle_command().
+ */
+bool	cluster_epoch_screen_command(struct cluster *cluster,
 	    struct peers_node *node, const char *word);
 /* Return true if the node's log has a later epoch, so it will refuse ours. */
 bool	cluster_epoch_is_later(const struct cluster *cluster, const char *name);
@@ -575,9 +585,9 @@ bool	cluster_epoch_shares(struct cluster *cluster, const char *name);
 
 /* repair_audit.c: send any repair to the leader.  Call periodically. */
 void	repair_audit_send(struct cluster *cluster);
-/* Handle a MESSAGE_SEAT text.  Returns true if it described a repair. */
-bool	repair_audit_receive(struct cluster *cluster,
-	    const struct peers_node *node, const char *word);
+/* Handle MESSAGE_REPAIR. */
+void	repair_audit_receive(struct cluster *cluster,
+	    const struct peers_node *node, const char *repair);
 
 /* Functions in subscription.c, except for cluster_merge() in view.c. */
 void	cluster_view_poll(struct cluster *cluster);

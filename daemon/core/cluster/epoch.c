@@ -21,6 +21,7 @@
 
 #include "cluster/link_frame.h"
 #include "core/cluster/cluster.h"
+#include "core/cluster/previous.h"
 #include "core/state/shared_marks.h"
 #include "effector/message.h"
 #include "lib/json_get.h"
@@ -34,8 +35,6 @@
  * log.  The leader does not wait.
  */
 #define DISMISS_WAIT_MS	10000
-/* The MESSAGE_SEAT prefix that announces an epoch. */
-#define EPOCH		"epoch "
 #define EPOCH_BYTES	(HELLO_RECOVERIES_BYTES + 24)
 /* The file that holds the epoch of the last leader, even on a non-member. */
 #define LEADER_EPOCH	"cluster/leader.epoch"
@@ -206,15 +205,11 @@ may_dismiss(const struct cluster *cluster, struct peers_node *node)
 static void
 send_verdict(struct cluster *cluster, struct peers_node *node)
 {
-	char text[32] = "none";
-
 	if (is_in_configuration(cluster, node))
-		str_setf(text, sizeof(text), EPOCH "%016" PRIx64,
-		    cluster->hello.epoch);
-	else if (!may_dismiss(cluster, node))
-		return;
-	(void)links_send(cluster->links, node->name, MESSAGE_SEAT, text,
-	    strlen(text));
+		(void)previous_send(links_send, cluster, node->name,
+		    MESSAGE_EPOCH, "");
+	else if (may_dismiss(cluster, node))
+		roles_dismiss_node(cluster, node->name);
 }
 
 /* Warn once about a node that may have followed a removed node's recovery. */
@@ -228,18 +223,21 @@ warn_foreign_epoch(struct peers_node *node)
 	node->epoch_conflict_logged = true;
 }
 
+void
+cluster_epoch_receive(struct cluster *cluster, const struct peers_node *node)
+{
+	if (compare_epochs(cluster, node) > 0 &&
+	    save_epoch(cluster, &node->about))
+		cluster_restart_core(cluster,
+		    "adopting the epoch of the recovered cluster");
+}
+
 bool
-cluster_epoch_hear(struct cluster *cluster, struct peers_node *node,
+cluster_epoch_screen_command(struct cluster *cluster, struct peers_node *node,
     const char *word)
 {
 	int order = compare_epochs(cluster, node);
 
-	if (str_has_prefix(word, EPOCH)) {
-		if (order > 0 && save_epoch(cluster, &node->about))
-			cluster_restart_core(cluster,
-			    "adopting the epoch of the recovered cluster");
-		return true;
-	}
 	if (order > 0 && strcmp(word, "none") == 0)
 		yield_to_epoch(cluster, node->name, &node->about);
 	else if (order < 0 && strcmp(word, "none") == 0 &&

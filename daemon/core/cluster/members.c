@@ -154,7 +154,11 @@ cluster_may_say(const struct cluster *cluster, const struct peers_node *node,
     enum cluster_message type)
 {
 	switch (type) {
-	case MESSAGE_SEAT:
+	case MESSAGE_ROLE:
+	case MESSAGE_AUTHORITY:
+	case MESSAGE_REPLACE_KEY:
+	case MESSAGE_REPAIR:
+	case MESSAGE_EPOCH:
 	case MESSAGE_VIEW:
 	case MESSAGE_USUAL:
 	case MESSAGE_CLONE:

@@ -60,16 +60,16 @@ check_change_started(struct cluster *cluster, int error)
 }
 
 static void
-send_seat(struct cluster *cluster, const char *node, const char *word)
+send_role(struct cluster *cluster, const char *node, const char *word)
 {
-	(void)links_send(cluster->links, node, MESSAGE_SEAT, word,
+	(void)links_send(cluster->links, node, MESSAGE_ROLE, word,
 	    strlen(word));
 }
 
 void
 roles_dismiss_node(struct cluster *cluster, const char *node)
 {
-	send_seat(cluster, node, "none");
+	send_role(cluster, node, "none");
 }
 
 static void
@@ -95,7 +95,7 @@ add_member(struct cluster *cluster, const struct seats *seats, const char *name)
 	if (node == NULL || !node->linked)
 		return;
 	if (!node->about.has_log)
-		send_seat(cluster, name, "log");
+		send_role(cluster, name, "log");
 	else if (server == NULL && !cluster_epoch_shares(cluster, name))
 		/* The node must first abandon its own log. */
 		return;

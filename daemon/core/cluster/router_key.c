@@ -14,15 +14,13 @@
 #include <jansson.h>
 
 #include "core/cluster/cluster.h"
+#include "core/cluster/previous.h"
 #include "core/state/shared_marks.h"
-#include "lib/str.h"
 #include "process/log.h"
 #include "store/releases.h"
 #include "tls/pairing.h"
 #include "tls/pem.h"
 
-/* A MESSAGE_SEAT prefix, before the hash of the shared key. */
-#define REPLACE		"replace key "
 #define MARK_ROUTER	"cluster/" ROUTER_PEM
 #define CHECK_MS	1000
 /* Time for a node to redial its links after its key has changed. */
@@ -60,22 +58,18 @@ apply_order(struct cluster *cluster, const char *key)
 		cluster->renewal.replace_key = true;
 }
 
-bool
-cluster_router_key_handle_message(struct cluster *cluster,
-    const struct peers_node *node, const char *text)
+void
+cluster_router_key_receive(struct cluster *cluster,
+    const struct peers_node *node, const char *key)
 {
-	if (!str_has_prefix(text, REPLACE))
-		return false;
 	if (strcmp(node->name, cluster->leader) == 0 &&
 	    cluster_roster_is_sure(cluster))
-		apply_order(cluster, text + strlen(REPLACE));
-	return true;
+		apply_order(cluster, key);
 }
 
 static void
 send_orders(struct cluster *cluster, const struct cluster_state *state)
 {
-	char text[sizeof(REPLACE) + IDENTITY_FINGERPRINT_BYTES];
 	const struct row_node *node;
 	const char *key;
 
@@ -91,12 +85,11 @@ send_orders(struct cluster *cluster, const struct cluster_state *state)
 		key = find_shared_key(state, node->name);
 		if (key == NULL)
 			continue;
-		str_setf(text, sizeof(text), REPLACE "%s", key);
 		if (strcmp(node->name, cluster->name) == 0)
 			apply_order(cluster, key);
 		else
-			(void)links_offer(cluster->links, node->name,
-			    MESSAGE_SEAT, text, strlen(text));
+			(void)previous_send(links_offer, cluster, node->name,
+			    MESSAGE_REPLACE_KEY, key);
 	}
 }
 

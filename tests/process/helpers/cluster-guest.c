@@ -134,8 +134,9 @@ up(void *context, const char *node, uint64_t server, const char *hello)
 		renew(node);
 		return;
 	}
-	say(node, MESSAGE_SEAT, "none");
-	say(node, MESSAGE_SEAT, "epoch 7fffffffffffffff");
+	say(node, MESSAGE_ROLE, "none");
+	say(node, MESSAGE_ROLE, "epoch 7fffffffffffffff");
+	say(node, MESSAGE_EPOCH, "");
 	say(node, MESSAGE_ROSTER, "{\"index\":999999,\"leader\":\"n4\","
 	    "\"members\":[{\"name\":\"n4\",\"number\":1,"
 	    "\"address\":\"127.0.0.1:9\"}]}");

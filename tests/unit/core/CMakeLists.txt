@@ -52,6 +52,7 @@ foreach(subject cluster leader_tasks members provider publish report serving sha
 endforeach()
 target_link_options(test-core-members PRIVATE -Wl,--wrap=links_identity)
 target_link_options(test-core-cluster PRIVATE -Wl,--wrap=fdopen)
+drover_unit_test(core-previous SOURCES previous_test.c LIBS drover-core-parts)
 drover_unit_test(core-router-key SOURCES router_key_test.c
 	LIBS drover-core-parts)
 target_link_options(test-core-router-key PRIVATE

@@ -103,7 +103,11 @@ holding_ca_key_does_not_confer_membership(void)
 	put_node("n6", SEAT_AUTO);
 	meet_former(&known);
 	CU_ASSERT_FALSE(cluster_is_member(&cluster, &known));
-	CU_ASSERT_FALSE(cluster_may_say(&cluster, &known, MESSAGE_SEAT));
+	CU_ASSERT_FALSE(cluster_may_say(&cluster, &known, MESSAGE_ROLE));
+	CU_ASSERT_FALSE(cluster_may_say(&cluster, &known, MESSAGE_AUTHORITY));
+	CU_ASSERT_FALSE(cluster_may_say(&cluster, &known, MESSAGE_REPLACE_KEY));
+	CU_ASSERT_FALSE(cluster_may_say(&cluster, &known, MESSAGE_REPAIR));
+	CU_ASSERT_FALSE(cluster_may_say(&cluster, &known, MESSAGE_EPOCH));
 	/*
 	 * Without the log, this node cannot know whether n6 is a member again.
 	 */

@@ -1,0 +1,21 @@
+/*
+ * Translates to and from the link protocol of RELEASE_PREVIOUS.  That release
+ * sends four types of message as MESSAGE_ROLE, each with a prefix.
+ */
+#ifndef DROVER_CORE_CLUSTER_PREVIOUS_H
+#define DROVER_CORE_CLUSTER_PREVIOUS_H
+
+#include "core/cluster/cluster.h"
+
+/*
+ * Send a text in the form that the node understands.  "send" is links_send()
+ * or links_offer(), whose result is returned.
+ */
+int	previous_send(int (*send)(struct links *, const char *, uint16_t,
+	    const void *, size_t), const struct cluster *cluster,
+	    const char *node, enum cluster_message type, const char *text);
+/* Give a received message with a prefix its own type, and skip the prefix. */
+void	previous_read_message(uint16_t *type, const void **bytes,
+	    size_t *length);
+
+#endif
