@@ -80,6 +80,17 @@ link_end(struct link *link, bool told, const char *format, ...)
 	schedule_link(link);
 }
 
+void
+link_end_for(struct link *link, const struct link_reason *reason,
+    const char *why)
+{
+	char head[LINK_REASON_BYTES];
+
+	link_reason_write(reason, head);
+	(void)link_write(link, LINK_END, head, strlen(head), why, strlen(why));
+	link_end(link, false, "%s", why);
+}
+
 static void
 on_handle_closed(struct link *link)
 {
@@ -162,12 +173,12 @@ static void
 handle_end(struct link *link, const struct link_frame *frame)
 {
 	char text[LINKS_DETAIL_BYTES - IDENTITY_NAME_BYTES - 2];
-	size_t i, length = frame->length < sizeof(text) ? frame->length :
-	    sizeof(text) - 1;
+	size_t start = link_reason_read(frame, &link->reason);
+	size_t i, length = MIN(frame->length - start, sizeof(text) - 1);
+	const unsigned char *line = frame->payload + start;
 
 	for (i = 0; i < length; i++)
-		text[i] = isprint(frame->payload[i]) ?
-		    (char)frame->payload[i] : '?';
+		text[i] = isprint(line[i]) ? (char)line[i] : '?';
 	text[length] = '\0';
 	link_end(link, false, "%s: %s", link->peer.identity.node, text);
 }

@@ -92,6 +92,7 @@ struct link {
 	uv_timer_t		 timer;		/* greeting timeout */
 	unsigned int		 handles;
 	char			 why[LINKS_DETAIL_BYTES];
+	struct link_reason	 reason;	/* as sent by the peer */
 
 	struct link_frames	 frames;
 	bool			 held;		/* reading is paused */
@@ -143,6 +144,9 @@ void	link_hold(struct link *link, bool held);
 /* End the link with a reason, which is sent to the peer if told is set. */
 void	link_end(struct link *link, bool told, const char *format, ...)
 	    __attribute__((format(printf, 3, 4)));
+/* End the link, and send the peer a code as well as the text. */
+void	link_end_for(struct link *link, const struct link_reason *reason,
+	    const char *why);
 /*
  * Close at once, without calling over().  Queued output is flushed only if
  * link_end() was called.

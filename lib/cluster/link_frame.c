@@ -2,9 +2,11 @@
 
 #include <endian.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
 
@@ -143,6 +145,37 @@ link_hello_read(const struct link_frame *frame, struct link_hello *hello)
 		.holds = le64toh(little.holds),
 	};
 	return hello->version == LINK_VERSION ? 0 : -EPROTO;
+}
+
+void
+link_reason_write(const struct link_reason *reason,
+    char head[LINK_REASON_BYTES])
+{
+	if (reason->code == LINK_REASON_OTHER)
+		head[0] = '\0';
+	else if (reason->epoch == 0)
+		str_setf(head, LINK_REASON_BYTES, "[%u] ", reason->code);
+	else
+		str_setf(head, LINK_REASON_BYTES, "[%u %" PRIx64 " %s] ",
+		    reason->code, reason->epoch, reason->recoveries);
+}
+
+size_t
+link_reason_read(const struct link_frame *frame, struct link_reason *reason)
+{
+	char head[LINK_REASON_BYTES] = "", *at, *end;
+
+	*reason = (struct link_reason){ .code = LINK_REASON_OTHER };
+	memcpy(head, frame->payload, MIN(frame->length, sizeof(head) - 1));
+	end = strstr(head, "] ");
+	if (head[0] != '[' || end == NULL)
+		return 0;
+	reason->code = (unsigned int)strtoul(head + 1, &at, 10);
+	reason->epoch = strtoull(at, &at, 16);
+	at += strspn(at, " ");
+	at[strspn(at, "0123456789 ")] = '\0';
+	str_clip(reason->recoveries, sizeof(reason->recoveries), at);
+	return (size_t)(end - head) + 2;
 }
 
 void

@@ -41,7 +41,8 @@ enum link_frame_type {
 	LINK_MOVED,
 	/* Asks the dialer for a new link, because our certificate changed. */
 	LINK_AGAIN,
-	LINK_END,		/* last frame, with a one-line reason */
+	/* The last frame: an optional struct link_reason, and one line. */
+	LINK_END,
 	/* Precedes LINK_END, with a reason code of the sender's core. */
 	LINK_REFUSE,
 	/* Opens a Raft stream.  The payload is the server ID and stream ID. */
@@ -66,6 +67,26 @@ struct link_hello {
 
 #define LINK_VERSION		1
 #define LINK_HELLO_BYTES	32
+
+/* Never renumber these. */
+enum link_reason_code {
+	LINK_REASON_OTHER,
+	LINK_REASON_SHUTDOWN,
+	LINK_REASON_REMOVED	/* the receiver was removed from the cluster */
+};
+
+/*
+ * Why a peer closed or refused a link.  LINK_END begins with "[CODE] " or
+ * "[CODE EPOCH RECOVERIES] ", unless the code is LINK_REASON_OTHER.
+ */
+struct link_reason {
+	unsigned int	code;
+	/* For a removal, the sender's log epoch or 0; see struct hello. */
+	uint64_t	epoch;
+	char		recoveries[96];
+};
+
+#define LINK_REASON_BYTES	128
 
 struct link_frame {
 	uint16_t		 type;
@@ -105,6 +126,11 @@ void	link_hello_write(const struct link_hello *hello,
 /* Decode a greeting.  Returns -EPROTO if invalid or of another version. */
 int	link_hello_read(const struct link_frame *frame,
 	    struct link_hello *hello);
+void	link_reason_write(const struct link_reason *reason,
+	    char head[LINK_REASON_BYTES]);
+/* Decode the start of LINK_END.  Returns the offset of the line. */
+size_t	link_reason_read(const struct link_frame *frame,
+	    struct link_reason *reason);
 void	link_numbers_write(const uint64_t *numbers, size_t count,
 	    unsigned char *bytes);
 /* Decode a payload of exactly count numbers, or return -EPROTO. */

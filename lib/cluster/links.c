@@ -551,6 +551,16 @@ link_with(const struct links *links, const char *node)
 	    peer->link->state == LINK_OVER ? NULL : peer->link;
 }
 
+void
+links_leave(struct links *links, const char *node, const char *why)
+{
+	const struct link_reason reason = { .code = LINK_REASON_SHUTDOWN };
+	struct link *link = link_with(links, node);
+
+	if (link != NULL)
+		link_end_for(link, &reason, why);
+}
+
 bool
 links_is_up(const struct links *links, const char *node)
 {

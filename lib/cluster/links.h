@@ -74,10 +74,12 @@ struct links_events {
 	void	*context;
 	/*
 	 * Decide whether a node with a valid certificate may have a link.  On
-	 * refusal, store the reason in detail, which is sent to the node.
+	 * refusal, store a line in detail, and optionally a code in reason.
+	 * Both are sent to the node.
 	 */
 	bool	(*admit)(void *context, const struct identity *identity,
-		    char detail[LINKS_DETAIL_BYTES]);
+		    char detail[LINKS_DETAIL_BYTES],
+		    struct link_reason *reason);
 	/*
 	 * A link is up.  "server" is the peer's Raft ID or 0, and "hello" is
 	 * the JSON greeting of the peer's core.
@@ -85,7 +87,8 @@ struct links_events {
 	void	(*up)(void *context, const char *node, uint64_t server,
 		    const char *hello);
 	/* A link is down.  Unanswered frames may not have been delivered. */
-	void	(*down)(void *context, const char *node, const char *why);
+	void	(*down)(void *context, const char *node, const char *why,
+		    const struct link_reason *reason);
 	/* Some data was received, possibly just a heartbeat. */
 	void	(*heard)(void *context, const char *node);
 	/* A frame with a type of LINK_FREE or above was received. */
@@ -107,7 +110,8 @@ struct links_events {
 	/* A connection was refused.  This can be frequent.  May be NULL. */
 	void	(*refused)(void *context, const char *address, const char *why);
 	/* Dialing a node failed.  This can be frequent.  May be NULL. */
-	void	(*failed)(void *context, const char *node, const char *why);
+	void	(*failed)(void *context, const char *node, const char *why,
+		    const struct link_reason *reason);
 };
 
 /* All options are copied.  A time of 0 selects the default. */
@@ -162,6 +166,8 @@ void	links_unwant(struct links *links, const char *node);
 void	links_hurry(struct links *links, const char *node);
 /* End the link to a node, and send it the reason. */
 void	links_drop(struct links *links, const char *node, const char *why);
+/* Do the same with the code LINK_REASON_SHUTDOWN. */
+void	links_leave(struct links *links, const char *node, const char *why);
 
 /*
  * Queue a copy of a frame.  Frames from one loop iteration are sent together.

@@ -131,15 +131,16 @@ report_up(struct link_peer *peer, const char *hello)
 }
 
 static void
-report_down(struct link_peer *peer, const char *why)
+report_down(struct link_peer *peer, const struct link *link)
 {
 	struct links *links = peer->links;
 
 	peer->full = peer->awaited = false;
-	str_clip(peer->why, sizeof(peer->why), why);
+	str_clip(peer->why, sizeof(peer->why), link->why);
 	if (links->carrier.down != NULL)
 		links->carrier.down(links->carrier.context, peer->name);
-	links->events.down(links->events.context, peer->name, why);
+	links->events.down(links->events.context, peer->name, link->why,
+	    &link->reason);
 }
 
 static void
@@ -151,7 +152,7 @@ lose_link(struct link_peer *peer, struct link *held, const char *why)
 	if (previous != NULL)
 		link_end(previous, false, "%s", why);
 	link_end(held, false, "%s", why);
-	report_down(peer, held->why);
+	report_down(peer, held);
 }
 
 /* Make a link active. "after" is the ID of the link that it continues, or 0. */
@@ -228,7 +229,8 @@ accept_selection(struct link *link, const struct link_frame *frame)
 }
 
 static bool
-check_peer(struct link *link, char detail[LINKS_DETAIL_BYTES])
+check_peer(struct link *link, char detail[LINKS_DETAIL_BYTES],
+    struct link_reason *reason)
 {
 	const struct identity *identity = &link->peer.identity;
 	const struct links *links = link->common->owner;
@@ -243,7 +245,7 @@ check_peer(struct link *link, char detail[LINKS_DETAIL_BYTES])
 		    identity->node, wanted->name);
 	else
 		return links->events.admit(links->events.context, identity,
-		    detail);
+		    detail, reason);
 	return false;
 }
 
@@ -271,12 +273,13 @@ on_ready(struct link *link)
 {
 	struct links *links = link->common->owner;
 	char detail[LINKS_DETAIL_BYTES] = "";
+	struct link_reason reason = { .code = LINK_REASON_OTHER };
 	struct link_peer *peer = link->owner;
 
 	if (link->state == LINK_JOINER)
 		return;
-	if (!check_peer(link, detail)) {
-		link_end(link, true, "%s", detail);
+	if (!check_peer(link, detail, &reason)) {
+		link_end_for(link, &reason, detail);
 		return;
 	}
 	if (peer == NULL) {
@@ -432,13 +435,14 @@ on_sent(struct link *link)
 }
 
 static void
-fail_to_dial(struct link_peer *peer, const char *why)
+fail_to_dial(struct link_peer *peer, const struct link *link)
 {
 	const struct links_events *events = &peer->links->events;
 
-	dialer_failed(peer, why);
+	dialer_failed(peer, link->why);
 	if (events->failed != NULL)
-		events->failed(events->context, peer->name, why);
+		events->failed(events->context, peer->name, link->why,
+		    &link->reason);
 }
 
 /*
@@ -462,8 +466,10 @@ detach_link(struct link_peer *peer, struct link *link, enum link_state state)
 		 * Frames may have been lost, so the link that continues this
 		 * one must end too.
 		 */
-		if (!link->moved)
+		if (!link->moved && is_live(next)) {
+			next->reason = link->reason;
 			link_end(next, true, "%s", link->why);
+		}
 	} else if (state < LINK_TAKEN && link->anew) {
 		str_clip(peer->why, sizeof(peer->why), link->why);
 		/* The failed renewal has held up the redial of a lost link. */
@@ -471,7 +477,7 @@ detach_link(struct link_peer *peer, struct link *link, enum link_state state)
 			dialer_lost(peer);
 	} else if (state < LINK_TAKEN && next == NULL) {
 		if (link->dialed)
-			fail_to_dial(peer, link->why);
+			fail_to_dial(peer, link);
 		else
 			guest_refused(peer->links, link);
 	}

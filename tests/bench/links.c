@@ -78,8 +78,9 @@ certify(const char *name)
 
 static bool
 on_admit(void *context, const struct identity *identity,
-    char detail[LINKS_DETAIL_BYTES])
+    char detail[LINKS_DETAIL_BYTES], struct link_reason *reason)
 {
+	(void)reason;
 	(void)context;
 	(void)identity;
 	(void)detail;
@@ -97,8 +98,10 @@ on_up(void *context, const char *node, uint64_t server, const char *hello)
 }
 
 static void
-on_down(void *context, const char *node, const char *why)
+on_down(void *context, const char *node, const char *why,
+    const struct link_reason *reason)
 {
+	(void)reason;
 	(void)context;
 	(void)node;
 	(void)why;

@@ -80,8 +80,9 @@ join(const char *directory, const char *name, SSL_CTX *context)
 
 static bool
 on_admit(void *context, const struct identity *identity,
-    char detail[LINKS_DETAIL_BYTES])
+    char detail[LINKS_DETAIL_BYTES], struct link_reason *reason)
 {
+	(void)reason;
 	(void)context;
 	(void)identity;
 	(void)detail;
@@ -102,10 +103,12 @@ on_up(void *context, const char *name, uint64_t server, const char *hello)
 }
 
 static void
-on_down(void *context, const char *name, const char *why)
+on_down(void *context, const char *name, const char *why,
+    const struct link_reason *reason)
 {
 	struct node *node = context;
 
+	(void)reason;
 	(void)name;
 	(void)why;
 	node->up = false;

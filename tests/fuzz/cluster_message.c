@@ -23,7 +23,7 @@
 
 #include <drover/rows.h>
 
-#include "core/cluster/cluster.h"
+#include "core/cluster/previous.h"
 #include "core/notify/notice.h"
 #include "core/publish/publish.h"
 #include "detect/anomaly/baselines.h"
@@ -84,16 +84,17 @@ check_roster(const char *text)
 static void
 check_cause(const char *text)
 {
-	struct link_cause cause = legacy_parse_link_cause(text, "n2"), again;
-	char second[LINKS_DETAIL_BYTES] = "n2: ";
+	const struct link_reason none = { .code = LINK_REASON_OTHER };
+	struct link_reason reason = previous_read_reason(&none, "n2", text);
+	struct link_reason again;
+	char second[4 + LINKS_DETAIL_BYTES] = "n2: ";
 
-	REQUIRE(IS_TERMINATED(cause.recoveries));
-	if (cause.code == LINK_CAUSE_OTHER)
+	REQUIRE(IS_TERMINATED(reason.recoveries));
+	if (reason.code != LINK_REASON_REMOVED)
 		return;
-	legacy_format_link_cause(second + strlen(second),
-	    sizeof(second) - strlen(second), "n1", &cause);
-	again = legacy_parse_link_cause(second, "n2");
-	REQUIRE(again.code == cause.code && again.epoch == cause.epoch);
+	previous_format_removal(second + 4, "n1", &reason);
+	again = previous_read_reason(&none, "n2", second);
+	REQUIRE(again.code == reason.code && again.epoch == reason.epoch);
 }
 
 void	__wrap_publisher_foreign(struct publisher *,

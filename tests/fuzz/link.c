@@ -116,8 +116,9 @@ find_state(const char *node)
 
 static bool
 admit_node(void *context, const struct identity *identity,
-    char detail[LINKS_DETAIL_BYTES])
+    char detail[LINKS_DETAIL_BYTES], struct link_reason *reason)
 {
+	(void)reason;
 	(void)context;
 	(void)identity;
 	detail[0] = '\0';
@@ -143,8 +144,10 @@ note_up(void *context, const char *node, uint64_t server, const char *hello)
 }
 
 static void
-note_down(void *context, const char *node, const char *why)
+note_down(void *context, const char *node, const char *why,
+    const struct link_reason *reason)
 {
+	REQUIRE(fuzz_is_line(reason->recoveries));
 	(void)context;
 	REQUIRE(*find_state(node) && fuzz_is_line(why));
 	*find_state(node) = false;
@@ -172,6 +175,14 @@ note_failure(void *context, const char *peer, const char *why)
 	(void)context;
 	(void)peer;
 	REQUIRE(fuzz_is_line(why));
+}
+
+static void
+note_failed_dial(void *context, const char *node, const char *why,
+    const struct link_reason *reason)
+{
+	REQUIRE(fuzz_is_line(reason->recoveries));
+	note_failure(context, node, why);
 }
 
 static void
@@ -239,7 +250,7 @@ start_node(void)
 		.events = { .admit = admit_node, .screen = screen_claim,
 		    .up = note_up, .down = note_down, .heard = note_heard,
 		    .received = note_frame, .joining = answer_join,
-		    .refused = note_failure, .failed = note_failure } };
+		    .refused = note_failure, .failed = note_failed_dial } };
 	char detail[LINKS_DETAIL_BYTES];
 
 	memset(is_up, 0, sizeof(is_up));

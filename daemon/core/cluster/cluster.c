@@ -43,17 +43,14 @@ is_cluster_peer(const struct cluster *cluster, const struct identity *identity)
 
 /* Include the epoch, because a node that refuses a link sends no hello. */
 static void
-format_removal(const struct cluster *cluster, const char *node,
-    char detail[LINKS_DETAIL_BYTES])
+describe_removal(const struct cluster *cluster, struct link_reason *reason)
 {
-	struct link_cause cause = { .code = LINK_CAUSE_REMOVED };
-
+	reason->code = LINK_REASON_REMOVED;
 	if (cluster->hello.has_log) {
-		cause.epoch = cluster->hello.epoch;
-		str_set(cause.recoveries, sizeof(cause.recoveries),
+		reason->epoch = cluster->hello.epoch;
+		str_set(reason->recoveries, sizeof(reason->recoveries),
 		    cluster->hello.recoveries);
 	}
-	legacy_format_link_cause(detail, LINKS_DETAIL_BYTES, node, &cause);
 }
 
 /*
@@ -64,7 +61,7 @@ format_removal(const struct cluster *cluster, const char *node,
  */
 static bool
 admit_peer(void *context, const struct identity *identity,
-    char detail[LINKS_DETAIL_BYTES])
+    char detail[LINKS_DETAIL_BYTES], struct link_reason *reason)
 {
 	struct cluster *cluster = context;
 	const struct shared *shared = cluster->shared;
@@ -90,7 +87,8 @@ admit_peer(void *context, const struct identity *identity,
 		    "%s is not known here yet", CLIP(identity->node, 64));
 		return false;
 	}
-	format_removal(cluster, identity->node, detail);
+	describe_removal(cluster, reason);
+	previous_format_removal(detail, identity->node, reason);
 	return false;
 }
 
@@ -151,7 +149,7 @@ handle_link_up(void *context, const char *name, uint64_t server,
 	node->authority_s = 0;
 	node->unknown_since_ms = 0;
 	node->failed[0] = '\0';
-	node->refusal.code = LINK_CAUSE_OTHER;
+	node->refusal.code = LINK_REASON_OTHER;
 	log_info("linked with %s, droverd %s", name, node->about.version);
 	cluster_members_meet(cluster, node);
 	cluster_report_all_rows(cluster, node);
@@ -179,16 +177,17 @@ unlink_node(struct cluster *cluster, struct peers_node *node, bool stopped)
 }
 
 static void
-handle_link_down(void *context, const char *name, const char *why)
+handle_link_down(void *context, const char *name, const char *why,
+    const struct link_reason *reason)
 {
 	struct cluster *cluster = context;
 	struct peers_node *node = peers_find(&cluster->peers, name);
-	struct link_cause cause = legacy_parse_link_cause(why, name);
+	unsigned int code = previous_read_reason(reason, name, why).code;
 
 	log_info("link to %s closed: %s", name, why);
 	/* The entry of a removed node has already been deleted. */
 	if (node != NULL)
-		unlink_node(cluster, node, cause.code == LINK_CAUSE_SHUTDOWN);
+		unlink_node(cluster, node, code == LINK_REASON_SHUTDOWN);
 	if (cluster->shared->consensus != NULL)
 		consensus_lost(cluster->shared->consensus, name);
 	cluster_forward_fail_requests(cluster, name);
@@ -214,17 +213,19 @@ handle_link_refused(void *context, const char *address, const char *why)
 
 /* Dialing is retried, so log a failure only if its reason has changed. */
 static void
-handle_link_failed(void *context, const char *name, const char *why)
+handle_link_failed(void *context, const char *name, const char *why,
+    const struct link_reason *reason)
 {
 	struct cluster *cluster = context;
 	struct peers_node *node = peers_add(&cluster->peers, name);
 
-	if (node == NULL || strncmp(node->failed, why,
-	    sizeof(node->failed) - 1) == 0)
+	if (node == NULL)
+		return;
+	node->refusal = previous_read_reason(reason, name, why);
+	if (strncmp(node->failed, why, sizeof(node->failed) - 1) == 0)
 		return;
 	str_clip(node->failed, sizeof(node->failed), why);
 	node->is_too_old = false;
-	node->refusal = legacy_parse_link_cause(why, name);
 	log_info("cannot link to %s: %s", name, why);
 }
 
@@ -561,12 +562,10 @@ cluster_broadcast(const struct cluster *cluster,
 static void
 send_goodbye(const struct cluster *cluster, const char *node)
 {
-	const struct link_cause cause = { .code = LINK_CAUSE_SHUTDOWN };
-	char text[LINKS_DETAIL_BYTES] = "its core is restarting";
-
-	if (!cluster->restart_pending)
-		legacy_format_link_cause(text, sizeof(text), node, &cause);
-	links_drop(cluster->links, node, text);
+	if (cluster->restart_pending)
+		links_drop(cluster->links, node, "its core is restarting");
+	else
+		previous_leave(cluster, node);
 }
 
 /* Close the links explicitly, so that peers do not wait for a timeout. */

@@ -252,7 +252,7 @@ check_refusal(struct cluster *cluster, const struct peers_node *node)
 {
 	struct hello later = { .epoch = node->refusal.epoch };
 
-	if (node->refusal.code != LINK_CAUSE_REMOVED || node->linked ||
+	if (node->refusal.code != LINK_REASON_REMOVED || node->linked ||
 	    !cluster->hello.has_log || !cluster_is_member(cluster, node))
 		return;
 	str_set(later.recoveries, sizeof(later.recoveries),

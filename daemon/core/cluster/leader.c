@@ -238,7 +238,7 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 		return true;
 	}
 	PEERS_EACH(node, &cluster->peers)
-		refused += node->refusal.code == LINK_CAUSE_REMOVED &&
+		refused += node->refusal.code == LINK_REASON_REMOVED &&
 		    cluster_is_member(cluster, node);
 	for (i = 0; refused > 0 && i < cluster->peers.count; i++) {
 		node = cluster->peers.nodes[i];

@@ -9,10 +9,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster/link_frame.h"
 #include "core/publish/report.h"
 #include "text/stored/typed_values.h"
 #include "tls/authority.h"
-#include "text/stored/legacy_text.h"
 
 /*
  * The description that a core sends of its node when a link is
@@ -92,7 +92,7 @@ struct peers_node {
 	/* The event seat.zone was emitted for the node; see cluster/roles.c. */
 	bool		 zone_told;
 	char		 failed[256];	/* last reported link error */
-	struct link_cause refusal;	/* the cause of that error */
+	struct link_reason refusal;	/* the cause of that error */
 	bool		 is_too_old;	/* refused for its version */
 };
 

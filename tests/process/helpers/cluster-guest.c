@@ -116,8 +116,9 @@ install(const struct passed_response *answer)
 
 static bool
 admit(void *context, const struct identity *identity,
-    char detail[LINKS_DETAIL_BYTES])
+    char detail[LINKS_DETAIL_BYTES], struct link_reason *reason)
 {
+	(void)reason;
 	(void)context;
 	(void)identity;
 	(void)detail;
@@ -148,8 +149,10 @@ up(void *context, const char *node, uint64_t server, const char *hello)
 }
 
 static void
-down(void *context, const char *node, const char *why)
+down(void *context, const char *node, const char *why,
+    const struct link_reason *reason)
 {
+	(void)reason;
 	(void)context;
 	printf("%s: %s\n", node, why);
 }
@@ -193,8 +196,10 @@ joining(void *context, uint64_t joiner, const char *address,
 }
 
 static void
-failed(void *context, const char *node, const char *why)
+failed(void *context, const char *node, const char *why,
+    const struct link_reason *reason)
 {
+	(void)reason;
 	fprintf(stderr, "%s: %s\n", node, why);
 	if (imitates)
 		uv_stop(context);

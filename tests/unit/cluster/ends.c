@@ -39,12 +39,13 @@ end_certify(struct end *end, const char *cluster, uint64_t number,
 
 static bool
 on_admit(void *context, const struct identity *identity,
-    char detail[LINKS_DETAIL_BYTES])
+    char detail[LINKS_DETAIL_BYTES], struct link_reason *reason)
 {
 	const struct end *end = context;
 
 	if (end->refuses == NULL || strcmp(end->refuses, identity->node) != 0)
 		return true;
+	*reason = end->refusal;
 	snprintf(detail, LINKS_DETAIL_BYTES, "%s was removed",
 	    identity->node);
 	return false;
@@ -62,10 +63,12 @@ on_up(void *context, const char *node, uint64_t server, const char *hello)
 }
 
 static void
-on_down(void *context, const char *node, const char *why)
+on_down(void *context, const char *node, const char *why,
+    const struct link_reason *reason)
 {
 	struct end *end = context;
 
+	end->reason = *reason;
 	(void)node;
 	end->downs++;
 	snprintf(end->why, sizeof(end->why), "%s", why);
@@ -112,6 +115,17 @@ on_refused(void *context, const char *address, const char *why)
 	snprintf(end->why, sizeof(end->why), "%s", why);
 }
 
+static void
+on_failed(void *context, const char *node, const char *why,
+    const struct link_reason *reason)
+{
+	struct end *end = context;
+
+	(void)node;
+	(void)why;
+	end->reason = *reason;
+}
+
 void
 end_start(struct end *end, uv_loop_t *loop)
 {
@@ -126,7 +140,8 @@ end_start(struct end *end, uv_loop_t *loop)
 		.greeting_ms = end->greeting_ms,
 		.events = { .context = end, .admit = on_admit, .up = on_up,
 			.down = on_down, .heard = on_heard, .received = on_came,
-			.joining = on_joining, .refused = on_refused },
+			.joining = on_joining, .refused = on_refused,
+			.failed = on_failed },
 	};
 
 	snprintf(hello, sizeof(hello), "{\"node\":\"%s\"}", end->name);

@@ -37,7 +37,9 @@ struct end {
 	uint64_t	 joiner;
 	char		 hello[64];
 	char		 why[LINKS_DETAIL_BYTES];	/* last close reason */
+	struct link_reason reason;	/* of the last close or failed dial */
 	const char	*refuses;	/* node name to reject */
+	struct link_reason refusal;	/* sent to that node */
 	/* Called for each frame.  If NULL, frames are only counted. */
 	void		(*take)(struct end *end, const char *node,
 			    uint16_t type, const void *bytes, size_t length);

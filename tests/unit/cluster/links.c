@@ -483,7 +483,45 @@ lost_link_is_redialed_before_seeds(void)
 	two_close(&two);
 }
 
+static void
+only_the_peer_gets_the_shutdown_code(void)
+{
+	struct two two;
+
+	two_open(&two);
+	two_link(&two);
+	links_unwant(two.b.links, "a");
+	links_leave(two.a.links, "b", "any words");
+	AWAIT(&two.loop, two.a.downs == 1 && two.b.downs == 1);
+	CU_ASSERT_EQUAL(two.a.reason.code, LINK_REASON_OTHER);
+	CU_ASSERT_EQUAL(two.b.reason.code, LINK_REASON_SHUTDOWN);
+	CU_ASSERT_STRING_EQUAL(two.b.why, "a: any words");
+	two_close(&two);
+}
+
+static void
+refusal_carries_its_reason(void)
+{
+	struct link_status status;
+	struct two two;
+
+	two_open(&two);
+	two.a.refuses = "b";
+	two.a.refusal = (struct link_reason){ LINK_REASON_REMOVED, UINT64_MAX,
+		"3 17" };
+	end_want(&two.b, &two.a);
+	AWAIT(&two.loop, two.b.reason.code == LINK_REASON_REMOVED);
+	CU_ASSERT_EQUAL(two.b.reason.epoch, UINT64_MAX);
+	CU_ASSERT_STRING_EQUAL(two.b.reason.recoveries, "3 17");
+	CU_ASSERT_EQUAL(links_status(two.b.links, "a", &status), 0);
+	CU_ASSERT_STRING_EQUAL(status.why, "a: b was removed");
+	two_close(&two);
+}
+
 static const struct suite_test tests[] = {
+	{ "only the peer gets the shutdown code",
+	    only_the_peer_gets_the_shutdown_code },
+	{ "a refusal carries its reason", refusal_carries_its_reason },
 	{ "one link carries both directions",
 	    one_link_carries_both_directions },
 	{ "simultaneous dials leave one link",

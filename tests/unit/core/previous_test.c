@@ -75,7 +75,49 @@ both_forms_are_read(void)
 	}
 }
 
+static struct link_reason
+read_words(unsigned int code, const char *why)
+{
+	return previous_read_reason(&(struct link_reason){ .code = code }, "n1",
+	    why);
+}
+
+static void
+removals_convert_both_ways(void)
+{
+	static const char *const texts[] = {
+		"n1: n2 was removed from the cluster",
+		("n1: n2 was removed from the cluster "
+		"in epoch 00000000000000ab 3 17") };
+	struct link_reason reason;
+	char text[LINKS_DETAIL_BYTES];
+
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+		reason = read_words(LINK_REASON_OTHER, texts[i]);
+		CU_ASSERT_EQUAL(reason.code, LINK_REASON_REMOVED);
+		previous_format_removal(text, "n2", &reason);
+		CU_ASSERT_STRING_EQUAL(text, texts[i] + strlen("n1: "));
+	}
+	CU_ASSERT_EQUAL(reason.epoch, 0xab);
+}
+
+static void
+only_a_peers_words_are_read(void)
+{
+	CU_ASSERT_EQUAL(read_words(LINK_REASON_OTHER, "n1: droverd stops").code,
+	    LINK_REASON_SHUTDOWN);
+	CU_ASSERT_EQUAL(read_words(LINK_REASON_REMOVED,
+	    "n1: droverd stops").code, LINK_REASON_REMOVED);
+	/* These are this node's own reasons. */
+	CU_ASSERT_EQUAL(read_words(LINK_REASON_OTHER, "droverd stops").code,
+	    LINK_REASON_OTHER);
+	CU_ASSERT_EQUAL(read_words(LINK_REASON_OTHER,
+	    "n1 was removed from the cluster").code, LINK_REASON_OTHER);
+}
+
 static const struct suite_test tests[] = {
+	{ "removals convert both ways", removals_convert_both_ways },
+	{ "only a peer's words are read", only_a_peers_words_are_read },
 	{ "only the release gets prefixes", only_the_release_gets_prefixes },
 	{ "both forms of a message are read", both_forms_are_read },
 };

@@ -178,32 +178,8 @@ test_request_outcomes(void)
 	    "the router ended", 0), DROVER_REQUEST_OUTCOME_NONE);
 }
 
-static void
-test_link_causes(void)
-{
-	static const char *const texts[] = { "n1: droverd stops",
-		"n1: n2 was removed from the cluster",
-		("n1: n2 was removed from the cluster "
-		"in epoch 00000000000000ab 3 17") };
-	struct link_cause cause;
-	char text[256];
-
-	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
-		cause = legacy_parse_link_cause(texts[i], "n1");
-		CU_ASSERT_EQUAL(cause.code,
-		    i == 0 ? LINK_CAUSE_SHUTDOWN : LINK_CAUSE_REMOVED);
-		legacy_format_link_cause(text, sizeof(text), "n2", &cause);
-		CU_ASSERT_STRING_EQUAL(text, texts[i] + strlen("n1: "));
-	}
-	CU_ASSERT_EQUAL(cause.epoch, 0xab);
-	/* This node's own shutdown has no prefix. */
-	CU_ASSERT_EQUAL(legacy_parse_link_cause("droverd stops", "n1").code,
-	    LINK_CAUSE_OTHER);
-}
-
 static const struct suite_test tests[] = {
 	{ "the outcomes of requests are derived", test_request_outcomes },
-	{ "the causes of closed links convert both ways", test_link_causes },
 	{ "measurements are encoded and decoded", test_measurements },
 	{ "absences are parsed", test_absence },
 	{ "forecasts are parsed", test_forecast },
