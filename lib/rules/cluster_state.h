@@ -20,8 +20,8 @@
 /* The highest feature level that this version supports. */
 #define FEATURE_NEWEST		27
 /*
- * The initial level of every log, whichever version creates it, so that a
- * replay from the first entry gives the same state.  The leader raises it.
+ * The level of an empty state, at which the stored logs of earlier releases
+ * begin.  The first entry of a new log raises it to FEATURE_NEWEST.
  */
 #define FEATURE_BEGIN		4
 /* From this level on, the rules for clusters of several nodes apply. */

@@ -7,7 +7,7 @@
 #include "core/api/server.h"
 #include "lib/str.h"
 
-/* In a log younger than this, actions wait for the feature level to rise. */
+/* Actions wait for the registration until a new log has this age. */
 #define NEW_LOG_MS	10000
 
 /* Identify a local user.  An account overrides the group's default role. */
@@ -58,15 +58,15 @@ identify(struct api_exchange *exchange, const char **detail)
 	    token, &exchange->peer);
 }
 
-/* A new log starts at the lowest feature level, which is raised at once. */
+/* The API opens before a new log has committed the node's registration. */
 static bool
-awaits_feature_level(const struct api_exchange *exchange)
+awaits_registration(const struct api_exchange *exchange)
 {
 	const struct cluster_state *state = exchange_state(exchange);
 
 	return exchange->connection != NULL &&
 	    route_entry(exchange->match.route) != 0 && state != NULL &&
-	    state_meta(state)->feature_level == FEATURE_BEGIN &&
+	    state_count(state, ROW_TABLE_NODE) == 0 &&
 	    exchange_time_ms(exchange) < NEW_LOG_MS;
 }
 
@@ -95,7 +95,7 @@ serve(struct api_exchange *exchange)
 		exchange_refuse(exchange, reply, detail);
 		return;
 	}
-	if (awaits_feature_level(exchange)) {
+	if (awaits_registration(exchange)) {
 		connection_pause(exchange->connection, API_PASS_SOON_MS,
 		    serve_again);
 		return;

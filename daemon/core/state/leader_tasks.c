@@ -482,9 +482,8 @@ leader_tasks_tick(struct leader_tasks *tasks,
 		return;
 	forget_drains(tasks, state);
 	level = lowest_level(tasks->shared, state, nodes, count);
-	/* Raise the level first, once a new log has registered its leader. */
-	if (state_meta(state)->feature_level < FEATURE_PREVIOUS &&
-	    state_count(state, ROW_TABLE_NODE) > 0) {
+	/* In a new log, this is the first entry. */
+	if (state_meta(state)->feature_level < FEATURE_PREVIOUS) {
 		raise_level(tasks, level);
 		return;
 	}

@@ -400,14 +400,13 @@ proposal_done(void *context, const struct consensus_outcome *outcome)
 
 /*
  * Callers build their entries for FEATURE_PREVIOUS or later.  A new or old log
- * has a lower level until its leader has registered itself and raised it.
+ * has a lower level until its leader has raised it.
  */
 static bool
 awaits_level(const struct shared *shared, const struct entry *entry)
 {
 	return state_meta(shared->current)->feature_level < FEATURE_PREVIOUS &&
-	    entry->kind != ENTRY_FEATURE_LEVEL &&
-	    entry->kind != ENTRY_NODE_REGISTER && shared_leads(shared);
+	    entry->kind != ENTRY_FEATURE_LEVEL && shared_leads(shared);
 }
 
 /*

@@ -186,6 +186,15 @@ fixture_account(struct fixture *fixture, const char *name, enum role role,
 	    copy(&row, sizeof(row))), 0);
 }
 
+void
+fixture_register(struct fixture *fixture)
+{
+	struct row_node row = { .name = "n0" };
+
+	CU_ASSERT_EQUAL_FATAL(state_put(fixture->shared, ROW_TABLE_NODE,
+	    copy(&row, sizeof(row))), 0);
+}
+
 static void
 open_state(struct fixture *fixture)
 {
@@ -198,7 +207,7 @@ open_state(struct fixture *fixture)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(fixture->shared);
 	state_set_meta(fixture->shared,
 	    &(struct state_meta){ .feature_level = FEATURE_BEGIN + 1 });
-	CU_ASSERT_PTR_NOT_NULL_FATAL(fixture->shared);
+	fixture_register(fixture);
 }
 
 static void

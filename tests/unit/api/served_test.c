@@ -230,25 +230,25 @@ invalid_note_filter_matches_nothing(void)
 }
 
 static void
-first_action_awaits_the_feature_level(void)
+first_action_awaits_the_registration(void)
 {
-	struct state_meta meta = { .feature_level = FEATURE_BEGIN };
 	struct fixture fixture;
 	struct client client;
 
-	for (int is_raised = 0; is_raised <= 1; is_raised++) {
+	for (int registers = 0; registers <= 1; registers++) {
 		fixture_open(&fixture, NULL);
-		meta.feature_level = FEATURE_BEGIN;
-		state_set_meta(fixture.shared, &meta);
+		state_drop(fixture.shared);
+		fixture.shared = state_new();
 		client_open(&client, &fixture);
 		client_say(&client, "POST /api/v1/nodes/n1/drain HTTP/1.1\r\n"
 		    "Host: x\r\nContent-Type: application/json\r\n"
 		    "Content-Length: 14\r\n\r\n{\"reason\":\"a\"}");
 		ask(&fixture, "notes", "200 OK", "\"notes\":[]");
 		CU_ASSERT_EQUAL(client_heard(&client, "HTTP/1.1 "), 0);
-		meta.feature_level += is_raised;
-		state_set_meta(fixture.shared, &meta);
-		fixture.now_ms = is_raised ? 0 : 10000;
+		if (registers)
+			fixture_register(&fixture);
+		else
+			fixture.now_ms = 10000;
 		AWAIT(&fixture.loop, client_heard(&client, "HTTP/1.1 ") == 1);
 		client_close(&client);
 		fixture_close(&fixture);
@@ -256,8 +256,8 @@ first_action_awaits_the_feature_level(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "the first action awaits the feature level",
-	    first_action_awaits_the_feature_level },
+	{ "the first action awaits the registration",
+	    first_action_awaits_the_registration },
 	{ "an invalid note filter matches nothing",
 	    invalid_note_filter_matches_nothing },
 	{ "a model is found by any of its names", model_found_by_any_of_names },

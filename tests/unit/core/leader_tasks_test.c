@@ -55,7 +55,7 @@ node_registers_once_and_reports_up(void)
 	CU_ASSERT_STRING_EQUAL(self->version, DROVER_VERSION);
 	CU_ASSERT_EQUAL(self->member, MEMBER_VOTER);
 	CU_ASSERT_EQUAL(self->state, NODE_UP);
-	/* The third proposal raises the feature level of the new log. */
+	/* One proposal raises the feature level of the new log. */
 	CU_ASSERT_EQUAL(node.tasks.proposals, 3);
 	CU_ASSERT_TRUE(shared_applied(node.shared) > applied);
 	applied = shared_applied(node.shared);
@@ -105,6 +105,18 @@ only_one_entry_in_flight_at_time(void)
 	CU_ASSERT_EQUAL(node.tasks.proposals, before + 1);
 	node_settle(&node, NAN);
 	CU_ASSERT_EQUAL(node_self(&node)->state, NODE_UP);
+	end();
+}
+
+static void
+first_entry_sets_the_newest_level(void)
+{
+	begin();
+	node_look(&node, NAN);
+	CU_ASSERT_TRUE_FATAL(node_await(&node, is_idle));
+	CU_ASSERT_EQUAL(node.tasks.proposals, 1);
+	CU_ASSERT_EQUAL(state_meta(node.shared->current)->feature_level,
+	    FEATURE_NEWEST);
 	end();
 }
 
@@ -407,6 +419,8 @@ drains_and_tokens_also_need_time_entries(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "the first entry sets the newest level",
+	    first_entry_sets_the_newest_level },
 	{ "time is recorded while a deadline is pending",
 	    time_recorded_while_deadline_pending },
 	{ "drains and tokens also need time entries",
