@@ -8,8 +8,7 @@ target_include_directories(drover-text PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-text PUBLIC m)
 # Typed values, and the parsers for the texts of older releases.
 target_sources(drover-text PRIVATE plan_row.c stored/legacy_rows.c
-	stored/legacy_text.c stored/measurements.c stored/stored_text.c
-	stored/halt_label.c)
+	stored/legacy_text.c stored/measurements.c stored/stored_text.c)
 
 # OpenMetrics and JSON output for the rows of a segment.
 add_library(drover-openmetrics STATIC openmetrics.c segment_value.c)

@@ -149,6 +149,7 @@ static const struct added_argument {
 	{ ENTRY_NODE_PIN, ARGUMENT_VALUE, FEATURE_BOUNDARIES },
 	{ ENTRY_FAULT_SEEN, ARGUMENT_FIRST_AGE_MS, FEATURE_REACH },
 	{ ENTRY_FAULT_RECORD, ARGUMENT_FIRST_AGE_MS, FEATURE_REACH },
+	{ ENTRY_PLAN_VERDICT, ARGUMENT_END_CODE, FEATURE_EMBEDDINGS },
 };
 
 /* The range of typed arguments that each kind of entry accepts. */

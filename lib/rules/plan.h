@@ -41,7 +41,9 @@ enum plan_end_code {
 	/* It has succeeded, and an operator's rollback waits for a guard. */
 	PLAN_END_ROLLBACK_WAITS,
 	/* The same, but the operator accepts the loss of a last replica. */
-	PLAN_END_ROLLBACK_FORCED
+	PLAN_END_ROLLBACK_FORCED,
+	/* It keeps its change, but its rollout does not continue. */
+	PLAN_END_HALTED
 };
 
 /* Exit codes of a step; see drover-hooks(5). */

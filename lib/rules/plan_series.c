@@ -1,8 +1,10 @@
 #include "rules/plan_series.h"
 
+#include <string.h>
+
 #include "rules/rollback.h"
 #include "rules/strategy.h"
-#include "text/stored/halt_label.h"
+#include "text/stored/legacy_text.h"
 
 int64_t
 plan_get_series_id(const struct row_plan *plan)
@@ -29,7 +31,12 @@ plan_keeps_upgrade(const struct row_plan *plan)
 const char *
 plan_get_halt_reason(const struct row_plan *plan)
 {
-	return plan->strategy == STRATEGY_ROLLOUT &&
+	/* A stored row is hashed, so it cannot get the code afterwards. */
+	bool is_halted = plan->end_code == PLAN_END_NONE ?
+	    legacy_is_halted(plan->end_reason) :
+	    plan->end_code == PLAN_END_HALTED;
+
+	return is_halted && plan->strategy == STRATEGY_ROLLOUT &&
 	    plan->state == PLAN_STATE_SUCCEEDED ?
-	    halt_label_skip(plan->end_reason) : NULL;
+	    plan->end_reason + strlen(LEGACY_HALTED) : NULL;
 }

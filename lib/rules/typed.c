@@ -241,7 +241,8 @@ typed_set_end_reason(struct row_plan *plan, const struct cluster_state *state,
 
 	plan->end_code = entry_number(entry, ARGUMENT_END_CODE, PLAN_END_NONE);
 	stored_format(plan->end_reason, sizeof(plan->end_reason), "%s%s",
-	    end_label(plan), reason);
+	    plan->end_code == PLAN_END_HALTED ? LEGACY_HALTED : end_label(plan),
+	    reason);
 	/* Older members also parse the words of an operator or of a hook. */
 	if (is_legacy(entry) && (by_leader || !typed_is_enabled(state)))
 		upgrade_end_reason(plan);

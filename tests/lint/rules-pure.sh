@@ -16,7 +16,6 @@ allowed="$allowed|outcome_(word|when_due|when_reached)"
 allowed="$allowed|accuracy_(settle|unforeseen)"
 # These functions only convert between values and text.
 allowed="$allowed|legacy_.*|measurements_encode|stored_(copy|format)|fault_text_join"
-allowed="$allowed|halt_label_skip"
 # The time scale is constant while a process runs.
 calls_only "$allowed|policy_time|vec_grow"
 has_no 'float|double|time_t|FILE' "$sources"/*.[ch]

@@ -193,6 +193,12 @@ legacy_is_withdrawn(const char *end_reason)
 }
 
 bool
+legacy_is_halted(const char *end_reason)
+{
+	return str_has_prefix(end_reason, LEGACY_HALTED);
+}
+
+bool
 legacy_explains_guard(const char *text, const char *guard_id)
 {
 	return skip(&text, guard_id) && *text == ' ';

@@ -19,6 +19,8 @@
 
 /* The start of the reason of a withdrawn plan. */
 #define LEGACY_WITHDRAWN	"withdrawn: "
+/* The same for a halted plan, which has no end code below feature level 27. */
+#define LEGACY_HALTED		"halted: "
 /* The start of the text of a prediction that was made in shadow mode. */
 #define LEGACY_UNPROVEN		"unproven: "
 /* The separator between the symptom of a fault and its repair note. */
@@ -37,6 +39,7 @@ struct measurements legacy_parse_forecast(const char *text);
 
 /* Return true if a plan's end reason says that it was withdrawn. */
 bool	legacy_is_withdrawn(const char *end_reason);
+bool	legacy_is_halted(const char *end_reason);
 /* Return true if the explanation of a block is about the guard with this ID. */
 bool	legacy_explains_guard(const char *text, const char *guard_id);
 /* Parse the risk and the slot counts in a plan's "why". */

@@ -29,6 +29,8 @@ word_of_end_code(int64_t code)
 		return "rollback-waiting";
 	case PLAN_END_ROLLBACK_FORCED:
 		return "rollback-forced";
+	case PLAN_END_HALTED:
+		return "halted";
 	default:
 		return "none";
 	}

@@ -205,6 +205,7 @@ check_verdict(struct healer *healer, const struct cluster_state *state,
 
 	if (plan->verdict != PLAN_VERDICT_NONE)
 		return false;
+	healer->end_code = PLAN_END_NONE;
 	verdict = hooks->verify != NULL ? hooks->verify(healer, state, plan) :
 	    healer_verify_repair(healer, state, plan);
 	if (verdict == PLAN_VERDICT_NONE)
@@ -213,6 +214,9 @@ check_verdict(struct healer *healer, const struct cluster_state *state,
 		return healer_withdraw(healer, plan, healer->text);
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	(void)entry_add_number(&entry, ARGUMENT_VERDICT, verdict);
+	if (healer->end_code != PLAN_END_NONE)
+		(void)entry_add_number(&entry, ARGUMENT_END_CODE,
+		    healer->end_code);
 	(void)entry_add_text(&entry, ARGUMENT_TEXT, healer->text);
 	healer_propose(healer, &entry);
 	return true;

@@ -148,6 +148,7 @@ struct healer {
 	struct plan_series	 series;	/* of that plan, if any */
 	char			 store[1024];	/* model store directory */
 	char			 text[257];
+	int64_t			 end_code;	/* of a hook's verdict */
 	const char		*state_directory;
 	json_t			*input;		/* planner input to be saved */
 	int64_t			 input_fault;

@@ -17,6 +17,7 @@
 #include "lib/str.h"
 #include "process/log.h"
 #include "rules/fault.h"
+#include "rules/plan_series.h"
 #include "text/stored/typed_values.h"
 #include "tls/authority.h"
 
@@ -286,6 +287,8 @@ update_text(void *context, enum row_table table, void *row)
 		if (state != NULL && plan_queue_is_open_ended(state, plan))
 			plan->decide_by_ms = plan_queue_get_deadline_ms(state,
 			    plan);
+		if (plan_get_halt_reason(plan) != NULL)
+			plan->end_code = PLAN_END_HALTED;
 		return;
 	}
 	if (table == ROW_TABLE_FAULT) {

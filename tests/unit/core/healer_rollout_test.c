@@ -446,6 +446,9 @@ a_last_plan_reports_its_halt(void)
 	await_state(2, PLAN_STATE_VERIFYING);
 	servers[0].new_fails = 1;
 	check_stopped("+n1 +n2 +n3", "to n1/a failed");
+	CU_ASSERT_EQUAL(find_plan(2)->end_code, PLAN_END_HALTED);
+	CU_ASSERT(str_has_prefix(find_plan(2)->end_reason, "halted: "));
+	CU_ASSERT_PTR_NULL(strstr(get_alert(), "halted"));
 	for (int node = 0; node < NODES; node++)
 		CU_ASSERT_EQUAL(undo(node), REPLY_OK);
 	advance(ROLLOUT_MS);

@@ -3,6 +3,7 @@
 
 #include "lib/file.h"
 #include "rules/absence.h"
+#include "rules/plan_series.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "rules/typed.h"
@@ -301,6 +302,21 @@ old_entry_of_leader_is_a_withdrawal(void)
 }
 
 static void
+halt_is_read_from_code_or_old_label(void)
+{
+	struct row_plan plan = { .strategy = STRATEGY_ROLLOUT,
+		.state = PLAN_STATE_SUCCEEDED, .end_reason = "halted: slow" };
+	struct entry entry = { .kind = ENTRY_PLAN_VERDICT };
+
+	CU_ASSERT_STRING_EQUAL(plan_get_halt_reason(&plan), "slow");
+	/* The text is now an operator's reason. */
+	plan.end_code = PLAN_END_ROLLBACK_WAITS;
+	CU_ASSERT_PTR_NULL(plan_get_halt_reason(&plan));
+	entry_add_number(&entry, ARGUMENT_END_CODE, PLAN_END_HALTED);
+	CU_ASSERT_EQUAL(rules_level(&entry), FEATURE_EMBEDDINGS);
+}
+
+static void
 failed_migration_is_rolled_back(void)
 {
 	open_format_11();
@@ -315,6 +331,8 @@ failed_migration_is_rolled_back(void)
 static const struct suite_test tests[] = {
 	{ "format 11 opens with its values", format_11_opens_with_values },
 	{ "a replay matches release 0.6.0", replay_matches_the_release },
+	{ "a halt is read from its code or its old label",
+	    halt_is_read_from_code_or_old_label },
 	{ "wording is free", wording_is_free },
 	{ "typed rows are not parsed", typed_rows_are_not_parsed },
 	{ "an operator's reason is not a withdrawal",

@@ -6,7 +6,7 @@
 #include "replica/model_name.h"
 #include "rules/plan_series.h"
 #include "rules/rollback.h"
-#include "text/stored/halt_label.h"
+#include "text/stored/legacy_text.h"
 
 /* Time for a replica that the plan has loaded to show in the rows. */
 #define STANDBY_MS	60000
@@ -104,12 +104,16 @@ why_stop(struct healer *healer, const struct cluster_state *state,
 
 /* End the rollout, but leave this plan's backend in service as it is. */
 static enum plan_verdict
-halt_rollout(struct healer *healer, const char *why)
+halt_rollout(struct healer *healer, const struct cluster_state *state,
+    const char *why)
 {
+	bool has_code = state_meta(state)->feature_level > FEATURE_PREVIOUS;
 	char reason[sizeof(healer->text)];
 
 	str_clip(reason, sizeof(reason), why);
-	str_fmt(healer->text, sizeof(healer->text), HALT_LABEL "%s", reason);
+	str_fmt(healer->text, sizeof(healer->text), "%s%s",
+	    has_code ? "" : LEGACY_HALTED, reason);
+	healer->end_code = has_code ? PLAN_END_HALTED : PLAN_END_NONE;
 	return PLAN_VERDICT_HELPED;
 }
 
@@ -135,9 +139,10 @@ verify_rollout(struct healer *healer, const struct cluster_state *state,
 	if (result == REGRESSION_CONFIRMED)
 		return PLAN_VERDICT_WORSE;
 	if (result == REGRESSION_LOGGED || regression_find(healer, state, plan))
-		return halt_rollout(healer, healer->text);
+		return halt_rollout(healer, state, healer->text);
 	why = why_ended(state, plan);
-	return why != NULL ? halt_rollout(healer, why) : PLAN_VERDICT_HELPED;
+	return why != NULL ? halt_rollout(healer, state, why) :
+	    PLAN_VERDICT_HELPED;
 }
 
 const struct leader_hooks hooks_rollout = {
