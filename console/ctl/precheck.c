@@ -94,27 +94,19 @@ check_other_nodes(const char *directory)
 static int
 check_meanings(const struct cluster_state *state)
 {
-	struct config_setting *settings = calloc(state_count(state,
-	    ROW_TABLE_SETTING) + 1, sizeof(*settings));
 	struct config_errors errors = { .upgrades = true }, others = { 0 };
 	char found[CONFIG_PATH_BYTES];
 	const char *path = config_find(found, true) == 0 ? found : NULL;
-	const struct row_setting *row;
 	struct config *config;
-	size_t count = 0, in_file;
+	size_t count, in_file;
+	struct config_setting *settings = rules_list_settings(state, &count);
 
 	(void)config_load(&config, path, &errors);
 	config_free(config);
 	in_file = errors.count;
 	/* The settings are judged even if the file has such a value. */
-	if (config_load(&config, path, &others) == 0 && settings != NULL) {
-		STATE_EACH(row, state, SETTING)
-			if (!rules_setting_is_obsolete(row))
-				settings[count++] = (struct config_setting){
-				    .path = row->name, .value = row->value,
-				    .who = row->who };
+	if (config_load(&config, path, &others) == 0 && settings != NULL)
 		(void)config_override(config, settings, count, &errors);
-	}
 	for (count = 0; count < errors.count; count++)
 		fprintf(stderr, "%s\n", errors.errors[count].text);
 	if (count > in_file)

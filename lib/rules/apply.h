@@ -105,8 +105,6 @@ void	changes_free(struct changes *changes);
  * The kind must be known.
  */
 int64_t	rules_level(const struct entry *entry);
-/* Return true for a setting without effect that an earlier version stored. */
-bool	rules_setting_is_obsolete(const struct row_setting *setting);
 /*
  * Return the settings for config_override() in revision order, with one spare
  * element, or NULL if out of memory.  The caller frees the array, which points

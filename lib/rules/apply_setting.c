@@ -68,8 +68,9 @@ apply_config_unset(struct applying *applying)
 	return REPLY_OK;
 }
 
-bool
-rules_setting_is_obsolete(const struct row_setting *setting)
+/* Return true for a setting without effect that an earlier version stored. */
+static bool
+is_obsolete(const struct row_setting *setting)
 {
 	static const char *const names[] = {
 		"fault_tolerance.checkpoint_interval",
@@ -114,7 +115,7 @@ rules_list_settings(const struct cluster_state *state, size_t *count)
 		ordered[i] = state_at(state, ROW_TABLE_SETTING, i);
 	qsort(ordered, rows, sizeof(*ordered), compare_revisions);
 	for (i = 0; i < rows; i++)
-		if (!rules_setting_is_obsolete(ordered[i]))
+		if (!is_obsolete(ordered[i]))
 			settings[(*count)++] = (struct config_setting){
 			    .path = ordered[i]->name,
 			    .value = ordered[i]->value,
@@ -131,7 +132,7 @@ remove_obsolete_settings(struct applying *applying)
 	const struct row_setting *setting;
 
 	STATE_EACH(setting, applying->state, SETTING) {
-		if (!rules_setting_is_obsolete(setting))
+		if (!is_obsolete(setting))
 			continue;
 		applying_delete(applying, ROW_TABLE_SETTING, setting);
 		applying_auditf(applying, setting->value, "", "config/%s",

@@ -55,8 +55,9 @@ static void
 join(const char *directory, const char *name, SSL_CTX *context)
 {
 	char path[256], request[PEM_BYTES], detail[DETAIL_BYTES];
+	char router[PEM_BYTES];
 	struct join_question question = { name, token.secret, request, "",
-		NULL };
+		router };
 	struct settled settled;
 	struct identity identity;
 	struct join_response answer;
@@ -66,6 +67,7 @@ join(const char *directory, const char *name, SSL_CTX *context)
 	require(mkdir(path, 0700) == 0, path);
 	require(stage_request(path, token.fingerprint, request,
 	    detail) == 0, detail);
+	require(stage_request_router(path, router, detail) == 0, detail);
 	asked = question_write(&question);
 	require(asked != NULL && join_request(token.addresses[0], context,
 	    asked, &text, detail) == 0, detail);

@@ -11,14 +11,10 @@
 #include "stored/stored_text.h"
 #include "text/fault_text.h"
 
-/* The bytes of an operand and of a node's name that a text includes. */
+/* The bytes of an operand that a text includes. */
 #define OPERAND_MAX	240
-#define RECEIVER_MAX	64
 
 #define DIGITS		"0123456789"
-#define SHUTDOWN	"droverd stops"
-#define REMOVED		" was removed from the cluster"
-#define IN_EPOCH	" in epoch "
 #define OFFER		"offer="
 #define CUT_OFF		"cut off"
 #define STOPPED		"droverd was stopped"
@@ -510,36 +506,4 @@ legacy_request_error(const char *why)
 		return "";
 	at += strcspn(at, " ");
 	return at[-1] == ':' && *at == ' ' ? at + 1 : "";
-}
-
-void
-legacy_format_link_cause(char *text, size_t size, const char *receiver,
-    const struct link_cause *cause)
-{
-	if (cause->code == LINK_CAUSE_SHUTDOWN)
-		stored_copy(text, size, SHUTDOWN);
-	else if (cause->epoch == 0)
-		stored_format(text, size, "%.*s" REMOVED, RECEIVER_MAX,
-		    receiver);
-	else
-		stored_format(text, size, "%.*s" REMOVED IN_EPOCH "%016"
-		    PRIx64 "%s%s", RECEIVER_MAX, receiver, cause->epoch,
-		    cause->recoveries[0] != '\0' ? " " : "", cause->recoveries);
-}
-
-struct link_cause
-legacy_parse_link_cause(const char *text, const char *sender)
-{
-	struct link_cause cause = { .code = LINK_CAUSE_OTHER };
-	char *rest;
-
-	if (strstr(text, REMOVED) != NULL) {
-		cause.code = LINK_CAUSE_REMOVED;
-		cause.epoch = strtoull(text_after(text, REMOVED IN_EPOCH),
-		    &rest, 16);
-		stored_copy(cause.recoveries, sizeof(cause.recoveries),
-		    rest + strspn(rest, " "));
-	} else if (skip(&text, sender) && strcmp(text, ": " SHUTDOWN) == 0)
-		cause.code = LINK_CAUSE_SHUTDOWN;
-	return cause;
 }

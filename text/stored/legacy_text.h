@@ -74,26 +74,4 @@ enum drover_request_outcome legacy_request_outcome(unsigned int outcome,
 /* Return the server's message in the "why" of a backend's error, or "". */
 const char *legacy_request_error(const char *why);
 
-/* Why a peer closed or refused a link. */
-struct link_cause {
-	enum {
-		LINK_CAUSE_OTHER,
-		LINK_CAUSE_SHUTDOWN,
-		LINK_CAUSE_REMOVED	/* the receiver was removed */
-	}		code;
-	/* For a removal, the sender's log epoch or 0; see struct hello. */
-	uint64_t	epoch;
-	char		recoveries[96];
-};
-
-/*
- * Convert a cause to and from the text of a LINK_END frame.  Every version
- * sends these texts, because a refusal precedes the exchange of versions, and
- * older nodes accept no other frame at that point.
- */
-void	legacy_format_link_cause(char *text, size_t size, const char *receiver,
-	    const struct link_cause *cause);
-/* The text is "SENDER: TEXT", as the links report it. */
-struct link_cause legacy_parse_link_cause(const char *text, const char *sender);
-
 #endif

@@ -189,7 +189,6 @@ passed_request_decode(const void *bytes, size_t length,
 
 	memset(request, 0, sizeof(*request));
 	request->json = true;
-	request->parts = json_get_flag(head, "parts");
 	request->known_names = json_get_flag(head, "known_names");
 	if (json_is_string(target) &&
 	    request_set_target(request, json_string_value(target),

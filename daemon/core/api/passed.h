@@ -17,7 +17,7 @@
  *	home            the non-member node that originated a request with no
  *	                caller; if both are absent, the request is the
  *	                forwarding node's own
- *	parts           the response may span several messages
+ *	parts           true; RELEASE_PREVIOUS needs it for a long response
  *	known_names     refuse unknown names
  *
  * A response head has "reply", "http" and "type".  Unknown members are

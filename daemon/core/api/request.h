@@ -34,8 +34,6 @@ struct api_request {
 	/* Set by "Drover-Names: known", which makes unknown names an error. */
 	bool			 known_names;
 	struct http_framing	 framing;
-	/* The response may span several messages; see passed.h. */
-	bool			 parts;
 };
 
 /* The reply code and detail of a refusal. */

@@ -169,13 +169,6 @@ perform_respond(struct api_exchange *exchange, const struct reply_row *row,
 	void *bytes = NULL;
 	size_t count = 0;
 
-	if (length > PASSED_ANSWER_BYTES_MAX && !exchange->request.parts) {
-		free(body);
-		exchange_refuse(exchange, REPLY_BODY_TOO_LARGE,
-		    "the response is too large to forward; query a member "
-		    "directly");
-		return;
-	}
 	str_set(response.type, sizeof(response.type), type);
 	/* If this fails, the empty response is treated as an error. */
 	(void)passed_reply_encode(&response, &bytes, &count);

@@ -275,7 +275,7 @@ cluster_forward_fail_requests(struct cluster *cluster, const char *node)
 /*
  * Sends a response that is longer than a frame in parts.  Only a few parts are
  * queued on the link at a time, so that log entries and heartbeats are not
- * delayed.  The requester has indicated that it can reassemble them.
+ * delayed.
  */
 
 #define PART_BYTES	((size_t)64 << 10)

@@ -106,8 +106,7 @@ cluster_hear_view(struct cluster *cluster, struct peers_node *node,
 		return;
 	/*
 	 * The next poll requests the whole view again, possibly from another
-	 * member.  A member of another version causes this deliberately when it
-	 * stops.
+	 * member.
 	 */
 	log_debug("cannot apply the view from %s: %s", node->name,
 	    strerror(-error));

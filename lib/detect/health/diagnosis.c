@@ -2,11 +2,9 @@
 
 #include <string.h>
 
-static const struct {
-	const char	*word, *help;
-} causes[DIAGNOSIS_CAUSES] = {
-	{ "", "" },
-#define DIAGNOSIS(NAME, word, help)	{ word, help },
+static const char *const words[DIAGNOSIS_CAUSES] = {
+	"",
+#define DIAGNOSIS(NAME, word, help)	word,
 #include "detect/health/diagnoses.def"
 #undef DIAGNOSIS
 };
@@ -14,20 +12,14 @@ static const struct {
 const char *
 diagnosis_word(enum diagnosis_cause cause)
 {
-	return causes[cause].word;
-}
-
-const char *
-diagnosis_help(enum diagnosis_cause cause)
-{
-	return causes[cause].help;
+	return words[cause];
 }
 
 enum diagnosis_cause
 diagnosis_find(const char *word)
 {
 	for (enum diagnosis_cause cause = 0; cause < DIAGNOSIS_CAUSES; cause++)
-		if (strcmp(causes[cause].word, word) == 0)
+		if (strcmp(words[cause], word) == 0)
 			return cause;
 	return DIAGNOSIS_ERROR;
 }

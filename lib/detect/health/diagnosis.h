@@ -58,7 +58,7 @@ struct diagnosis {
 	char	evidence[DIAGNOSIS_EVIDENCE_BYTES];
 	/* With blames_settings, the values that a plan would restore. */
 	char	restores[DIAGNOSIS_RESTORES_BYTES];
-	/* A digest of those values, or 0 if the node is too old to check it. */
+	/* A digest of those values, or 0 in an older stored diagnosis. */
 	int64_t	offer;
 
 	/* A diagnosis that was stored before 0.13.1 lacks the following. */
@@ -78,7 +78,6 @@ struct diagnosis {
 bool	diagnosis_is_same(const struct diagnosis *one,
 	    const struct diagnosis *other);
 const char *diagnosis_word(enum diagnosis_cause cause);
-const char *diagnosis_help(enum diagnosis_cause cause);
 /* Look up a word.  That of a newer version yields DIAGNOSIS_ERROR. */
 enum diagnosis_cause diagnosis_find(const char *word);
 

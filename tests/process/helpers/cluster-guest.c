@@ -1,11 +1,10 @@
 /*
- * cluster-guest DIRECTORY NAME ADDRESS [NODE NUMBER | renew]
+ * cluster-guest DIRECTORY NAME ADDRESS [NODE NUMBER]
  *
  * Connect to the member NAME with the node certificate in DIRECTORY (a node's
  * STATE/cluster).  Send messages reserved for members and requests reserved
  * for operators, and print each reply code.  With NODE and NUMBER, first sign
- * a certificate for that identity with the CA key.  With "renew", only request
- * and install a certificate for a new key, as droverd 0.1.0 does.
+ * a certificate for that identity with the CA key.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -28,18 +27,16 @@
 static struct links *links;
 static unsigned int answers, asked = 3;
 static bool imitates;
-static const char *renewed; /* the directory, or NULL if not renewing */
 
-/* Build a hello that claims a very late log epoch, unless it is to renew. */
+/* Build a hello that claims a very late log epoch. */
 static char *
 make_hello(void)
 {
 	struct hello about = { .version = "9.9.9", .level = 1, .server = 99,
 		.has_log = true, .epoch = UINT64_MAX / 2,
 		.address = "127.0.0.1:9" };
-	struct hello plain = { .version = "9.9.9", .level = 26 };
 
-	return hello_encode(renewed == NULL ? &about : &plain);
+	return hello_encode(&about);
 }
 
 static void
@@ -90,30 +87,6 @@ request_anew(const char *directory, char request[PEM_BYTES],
 	return authority_request(directory, request, detail);
 }
 
-static void
-renew(const char *node)
-{
-	char request[PEM_BYTES], detail[TLS_DETAIL_BYTES];
-
-	if (request_anew(renewed, request, detail) == 0)
-		ask(node, 1, REQUEST_POST, "/api/v1/cluster/certificate",
-		    json_pack("{s:s}", "request", request));
-}
-
-static void
-install(const struct passed_response *answer)
-{
-	json_t *body = json_loadb(answer->body, answer->body_bytes, 0, NULL);
-	const char *certificate = json_string_value(json_object_get(body,
-	    "certificate"));
-	char detail[TLS_DETAIL_BYTES] = "no certificate";
-
-	if (certificate == NULL || authority_install(renewed, certificate,
-	    NULL, detail) != 0)
-		fprintf(stderr, "%s\n", detail);
-	json_decref(body);
-}
-
 static bool
 admit(void *context, const struct identity *identity,
     char detail[LINKS_DETAIL_BYTES], struct link_reason *reason)
@@ -131,10 +104,6 @@ up(void *context, const char *node, uint64_t server, const char *hello)
 	(void)context;
 	(void)server;
 	(void)hello;
-	if (renewed != NULL) {
-		renew(node);
-		return;
-	}
 	say(node, MESSAGE_ROLE, "none");
 	say(node, MESSAGE_ROLE, "epoch 7fffffffffffffff");
 	say(node, MESSAGE_EPOCH, "");
@@ -179,8 +148,6 @@ came(void *context, const char *node, uint16_t type, const void *bytes,
 	printf("%d: %d\n", number[0], answer.reply);
 	fflush(stdout);
 	answers++;
-	if (renewed != NULL)
-		install(&answer);
 	if (answers == asked)
 		uv_stop(((struct uv_loop_s *)context));
 }
@@ -245,12 +212,8 @@ main(int count, char **arguments)
 	const char *address;
 	uv_timer_t timer;
 
-	if (count < 4 || count > 6)
+	if (count != 4 && count != 6)
 		return 2;
-	if (count == 5) {
-		renewed = arguments[1];
-		asked = 1;
-	}
 	options.hello = hello = make_hello();
 	options.directory = arguments[1];
 	address = arguments[3];

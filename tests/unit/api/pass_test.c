@@ -306,29 +306,8 @@ perform_as(struct fixture *fixture, enum request_method method,
 	return fixture_passed(fixture, &request, target, caller);
 }
 
-/* Send a request as an older node, which cannot receive a response in parts. */
-static int
-perform_for_older(struct fixture *fixture, const struct peer *caller)
-{
-	static const char says[] = "\"parts\":true";
-	struct api_request request = { .method = REQUEST_GET };
-	const char *why;
-	size_t length;
-	void *bytes;
-	char *parts;
-
-	CU_ASSERT_EQUAL(request_set_target(&request, "/api/v1/notes",
-	    strlen("/api/v1/notes"), &why), 0);
-	CU_ASSERT_EQUAL_FATAL(passed_request_encode(&request, caller, "r1",
-	    &bytes, &length), 0);
-	parts = memmem(bytes, length, says, strlen(says));
-	CU_ASSERT_PTR_NOT_NULL_FATAL(parts);
-	memcpy(parts, "\"parts\":null", strlen(says));
-	return fixture_perform(fixture, bytes, length);
-}
-
 static void
-large_response_needs_multipart_support(void)
+large_response_is_forwarded(void)
 {
 	struct peer root = { .role = ROLE_ADMIN, .via = VIA_LOCAL,
 		.name = "root" };
@@ -337,7 +316,6 @@ large_response_needs_multipart_support(void)
 	int64_t id;
 
 	fixture_open(&fixture, NULL);
-	CU_ASSERT_EQUAL(perform_for_older(&fixture, &root), REPLY_OK);
 	for (id = 1; id <= 4200; id++) {
 		note = calloc(1, sizeof(*note));
 		CU_ASSERT_PTR_NOT_NULL_FATAL(note);
@@ -346,8 +324,6 @@ large_response_needs_multipart_support(void)
 		CU_ASSERT_EQUAL(state_put(fixture.shared, ROW_TABLE_NOTE,
 		    note), 0);
 	}
-	CU_ASSERT_EQUAL(perform_for_older(&fixture, &root),
-	    REPLY_BODY_TOO_LARGE);
 	CU_ASSERT_EQUAL(perform_as(&fixture, REQUEST_GET, "/api/v1/notes",
 	    &root), REPLY_OK);
 	fixture_close(&fixture);
@@ -556,8 +532,8 @@ static const struct suite_test tests[] = {
 	{ "a member resolves tokens itself", member_resolves_tokens_itself },
 	{ "the version reports cluster and local roles",
 	    version_reports_cluster_and_local_roles },
-	{ "a large response needs multipart support",
-	    large_response_needs_multipart_support },
+	{ "a large response is forwarded",
+	    large_response_is_forwarded },
 	{ "an account restricts a user on any node",
 	    account_restricts_user_on_any_node },
 	{ "a node sends internal requests as itself",

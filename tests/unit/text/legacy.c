@@ -124,14 +124,12 @@ static void
 test_results(void)
 {
 	struct measurements set = legacy_parse_result("model.bench", BENCH);
-	char text[257];
+	char text[] = BENCH;
 
 	CU_ASSERT(encodes_as(set, "first_token_us=12500 "
 	    "first_token_noise_ppm=12500 prompt_milli=900000 "
 	    "prompt_noise_ppm=0 generation_milli=41070 "
 	    "generation_noise_ppm=31000 output=2 gpu_percent=80 version=1 rc"));
-	legacy_format_bench(text, sizeof(text), &set);
-	CU_ASSERT_STRING_EQUAL(text, BENCH);
 	text[60] = '\0';
 	CU_ASSERT(encodes_as(legacy_parse_result("model.bench", text), ""));
 	CU_ASSERT(encodes_as(legacy_parse_result("model.load", BENCH), ""));
@@ -143,19 +141,28 @@ test_results(void)
 static void
 test_deliveries(void)
 {
-	static const char *const texts[] = { "night pending", "night: over",
-		"night: again as info", "night: open P9 as major" };
+	static const struct {
+		const char		*text;
+		enum delivery_kind	 kind;
+		int64_t			 plan, severity;
+	} cases[] = {
+		{ "night pending", DELIVERY_PENDING, 0, -1 },
+		{ "night: over", DELIVERY_OVER, 0, -1 },
+		{ "night: again as info", DELIVERY_AGAIN, 0,
+		    DROVER_SEVERITY_INFO },
+		{ "night: open P9 as major", DELIVERY_OPEN, 9,
+		    DROVER_SEVERITY_MAJOR },
+	};
 	struct notice_delivery delivery;
-	char text[128];
 	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(texts); i++) {
-		delivery = legacy_parse_delivery(texts[i]);
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
+		delivery = legacy_parse_delivery(cases[i].text);
 		CU_ASSERT_STRING_EQUAL(delivery.receiver, "night");
-		legacy_format_delivery(text, sizeof(text), &delivery);
-		CU_ASSERT_STRING_EQUAL(text, texts[i]);
+		CU_ASSERT_EQUAL(delivery.kind, cases[i].kind);
+		CU_ASSERT_EQUAL(delivery.plan, cases[i].plan);
+		CU_ASSERT_EQUAL(delivery.severity, cases[i].severity);
 	}
-	CU_ASSERT(delivery.kind == DELIVERY_OPEN && delivery.plan == 9);
 	CU_ASSERT_EQUAL(legacy_parse_delivery("night").kind, DELIVERY_NONE);
 }
 

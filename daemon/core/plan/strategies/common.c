@@ -119,8 +119,8 @@ strategy_add_undoable(const struct planner_input *asked,
 }
 
 /*
- * If the backend is hung, allow the effector to kill the runner.  The oldest
- * effectors would treat that flag as part of the model's name.
+ * If the backend is hung, allow the effector to kill the runner.  Only the
+ * stored snapshots of early releases have an unknown repair method.
  */
 void
 strategy_add_unloads(const struct planner_input *asked,
