@@ -50,6 +50,7 @@ line_done(struct line *line, enum outcome outcome, bool keeps)
 	if (!line->asks)
 		return;
 	line->asks = false;
+	line->ended_us = samples_now_us();
 	uv_timer_stop(&line->patience);
 	TAILQ_INSERT_HEAD(&load->idle, line, idle);
 	if (!keeps || !load->keeps)
@@ -392,8 +393,11 @@ begin(struct line *line, uint64_t id)
 void
 line_ask(struct load *load, uint64_t id)
 {
-	struct line *line = TAILQ_FIRST(&load->idle);
+	struct line *line;
 
+	while ((line = TAILQ_FIRST(&load->idle)) != NULL && load->idle_us > 0 &&
+	    samples_now_us() - line->ended_us > load->idle_us)
+		line_close(line);
 	if (line != NULL) {
 		TAILQ_REMOVE(&load->idle, line, idle);
 		begin(line, id);

@@ -15,6 +15,7 @@
  *	-w		request non-streaming responses
  *	-f BYTES	pad the prompt
  *	-1		send one request per connection
+ *	-I SECONDS	close a connection that has been idle for this long
  *	-b BYTES	read each response at this many bytes per second
  *	-s		use TLS
  *	-H HEADER	add the header "Name: value"
@@ -232,6 +233,7 @@ read_request_option(struct load *load, int option)
 	case 'w':	load->answer.stream = false; break;
 	case 'f':	load->filler = (size_t)atol(optarg); break;
 	case '1':	load->keeps = false; break;
+	case 'I':	load->idle_us = atof(optarg) * 1e6; break;
 	case 'b':	load->slow_bytes = (size_t)atol(optarg) /
 			    SLOW_ROUNDS; break;
 	case 's':	load->tls = SSL_CTX_new(TLS_client_method()); break;
@@ -250,7 +252,7 @@ read_options(struct run *run, int argc, char **argv)
 	int option;
 
 	while ((option = getopt(argc, argv,
-	    "r:c:t:e:n:p:m:k:g:wf:1b:sH:T:Li:o:")) != -1)
+	    "r:c:t:e:n:p:m:k:g:wf:1I:b:sH:T:Li:o:")) != -1)
 		switch (option) {
 		case 'r':	run->rate = atof(optarg); break;
 		case 'c':	run->clients = (unsigned int)atoi(optarg);

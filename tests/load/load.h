@@ -51,6 +51,7 @@ struct load {
 	struct answer		 answer;	/* tokens, gap, stream */
 	size_t			 filler;	/* prompt padding, in bytes */
 	bool			 keeps;		/* reuse connections */
+	double			 idle_us;	/* reuse within; 0: always */
 	size_t			 slow_bytes;	/* per 100 ms; 0: no limit */
 	uint64_t		 patience_ms;	/* inactivity timeout */
 	bool			 leaves;	/* time out despite activity */
@@ -79,6 +80,7 @@ struct line {
 	struct check		 check;
 	double			 began_us;
 	double			 first_us;	/* first byte, or 0 */
+	double			 ended_us;
 };
 
 /* Send a request with that id, on an idle connection or a new one. */

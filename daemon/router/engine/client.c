@@ -479,6 +479,8 @@ client_sweep(struct worker *worker, bool checks_backends)
 {
 	uint64_t now_ms = uv_now(&worker->loop);
 	bool checks_peers = now_ms % PEER_CHECK_MS < WORKER_SWEEP_MS;
+	/* As its busy connections end, a client turns to its idle ones. */
+	bool ends_idle = worker->left && now_ms >= worker->left_ms + LEAVE_MS;
 	struct httpd_connection *http, *next;
 	struct request *request;
 	unsigned int running = 0;
@@ -504,7 +506,7 @@ client_sweep(struct worker *worker, bool checks_backends)
 			running += poll_request(request, checks_backends);
 		else if (http->phase == HTTPD_SESSION)
 			http2_poll(http, worker->left);
-		else if ((worker->left || ((struct client *)http)->retired) &&
+		else if ((ends_idle || ((struct client *)http)->retired) &&
 		    can_close_idle(http, now_ms))
 			abort_connection(http);
 	}

@@ -285,6 +285,7 @@ stop_accepting(struct worker *worker)
 	if (worker->left)
 		return;
 	worker->left = true;
+	worker->left_ms = uv_now(&worker->loop);
 	resume_listeners(worker, true);
 	for (i = 0; i < worker->listener_count; i++)
 		uv_close((uv_handle_t *)&worker->listeners[i].handle, NULL);

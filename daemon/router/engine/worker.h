@@ -105,6 +105,7 @@ struct worker {
 	atomic_bool		 rows_wanted; /* publish the running requests */
 	atomic_bool		 stopping;
 	bool			 left;		/* no longer accepting */
+	uint64_t		 left_ms;	/* since this loop time */
 	atomic_bool		 done;		/* the last client has left */
 };
 

@@ -68,7 +68,9 @@ for number in 1 2 3 4; do
 	router=$(router_of n$number)
 	for owner in 1 2 3 4; do
 		loads+=("n$number-n$owner")
-		start_load "${loads[-1]}" -r 5 -k 5 -g 30 -m "of-n$owner" \
+		# The release's router closes a connection that has been idle
+		# for 2 s, even while the client is about to reuse it.
+		start_load "${loads[-1]}" -I 1 -r 5 -k 5 -g 30 -m "of-n$owner" \
 		    -i $((${#loads[@]} * 100000)) -H "X-Api-Key: $secret" \
 		    "${router#*:}"
 		await "the ledger" test -e "$work/${loads[-1]}.asked"

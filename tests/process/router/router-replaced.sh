@@ -46,7 +46,17 @@ all_are_queued() {
 
 start_streams former 1000 3 "$router_port"
 await "three streams" running 3
+# A client turns to its spare connection when the old router closes the others.
+exec {spare}<>"/dev/tcp/127.0.0.1/$router_port"
+printf 'GET /api/version HTTP/1.1\r\nHost: localhost\r\n\r\n' >&"$spare"
+status=0
+timeout 2.5 cat <&"$spare" >/dev/null || status=$?
+[ $status = 124 ] || fail "the spare connection does not stay open"
+replaced_us=${EPOCHREALTIME/./}
 kill -USR2 "$droverd"
+timeout 60 cat <&"$spare" >/dev/null || fail "the old router does not close it"
+[ $((${EPOCHREALTIME/./} - replaced_us)) -ge 1900000 ] ||
+    fail "the spare connection was closed at once"
 await "a new router" is_replaced
 await "the new router counts the streams" knows 3
 start_load next -i 2000 -c 6 -n 6 -k 10 -g 20 "$router_port"
