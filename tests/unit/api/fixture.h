@@ -56,9 +56,9 @@ struct client {
 /* Start the fixture.  If limits is NULL, the defaults are used. */
 void	fixture_open(struct fixture *fixture,
 	    const struct api_limits *limits);
-/* Stop the API, run the loop until all handles are closed, and clean up. */
 /* Add a node to the shared state, as fixture_open() does. */
 void	fixture_register(struct fixture *fixture);
+/* Stop the API, run the loop until all handles are closed, and clean up. */
 void	fixture_close(struct fixture *fixture);
 /* Execute and free an encoded request from n3.  Returns the reply code. */
 int	fixture_perform(struct fixture *fixture, void *bytes, size_t length);

@@ -234,7 +234,7 @@ main(int argc, char **argv)
 		{ "a series reaches its plan", a_series_reaches_its_plan },
 		{ "a step has its input in both forms",
 		    a_step_has_its_input_in_both_forms },
-	{ "steps have a typed input", steps_have_typed_input },
+		{ "steps have a typed input", steps_have_typed_input },
 		{ "a delivery reaches its audit record",
 		    a_delivery_reaches_its_audit_record },
 	};

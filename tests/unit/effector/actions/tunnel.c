@@ -483,7 +483,8 @@ refusal_is_explained(void)
 
 	advance_to(DIALED);
 	receive(n2->far, "HTTP/1.1 404 Not Found\r\n\r\n");
-	TRACED("<lost n2: its droverd is too old for this>");
+	receive(n2->far, "{\"error\":\"no such group\"}");
+	TRACED("<lost n2: no such group>");
 	receive(n3->far, "HTTP/1.1 403 Forbidden\r\n\r\n");
 	receive(n3->far, "{\"error\":\"not the ");
 	TRACED("");
