@@ -307,7 +307,7 @@ scan_store(int parent, const char *path, const int64_t *approved,
 	if (error == 0 && (error = read_uses(&clean)) == 0)
 		list_files(&clean);
 	if (error == 0 && approved != NULL && found->files > 0) {
-		if (*approved != 0 && *approved != found->digest)
+		if (*approved != found->digest)
 			error = -ESTALE;
 		*found = (struct garbage){ .files = 0 };
 		if (error == 0)

@@ -104,8 +104,8 @@ int	garbage_find(const char *store, struct garbage *found);
 int	garbage_find_at(int store, struct garbage *found);
 /*
  * Find the unused files likewise, and delete each one that is still unused when
- * its turn comes.  Unless "digest" is 0, returns -ESTALE without deleting any
- * if they are not the files of the scan that gave that digest.
+ * its turn comes.  Returns -ESTALE without deleting any if they are not the
+ * files of the scan that gave the digest.
  */
 int	garbage_remove_at(int store, int64_t digest, struct garbage *removed);
 /*

@@ -183,7 +183,6 @@ remove_garbage(int store, void *digest, int output)
 	return error;
 }
 
-/* The digest is 0 if a leader older than 0.19.0 has sent the step. */
 static int
 clean_store(const struct step_context *asked, const struct server_store *store,
     int64_t digest)
@@ -196,6 +195,9 @@ clean_store(const struct step_context *asked, const struct server_store *store,
 	    &(struct server_task){ .context = &digest, .output = &output });
 
 	found.unknown[sizeof(found.unknown) - 1] = '\0';
+	if (error == -ESTALE && digest == 0)
+		return builtin_report(STEP_CODE_REFUSED, "nothing removed: a "
+		    "leader before 0.19.0 did not record the approved files");
 	if (error == -ESTALE)
 		return builtin_report(STEP_CODE_REFUSED, "nothing removed: the "
 		    "unused files have changed since the plan was proposed");

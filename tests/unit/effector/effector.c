@@ -313,7 +313,14 @@ clean_with(const char *argument, int64_t digest)
 	return disk_clean(&asked);
 }
 
-#define clean()	clean_with(place, 0)
+static int
+clean(void)
+{
+	struct garbage found = { .digest = 0 };
+
+	(void)garbage_find(place, &found);
+	return clean_with(place, found.digest);
+}
 
 static void
 only_unreferenced_files_removed(void)
@@ -327,6 +334,7 @@ only_unreferenced_files_removed(void)
 	/* A dry run reports the garbage without removing it. */
 	CU_ASSERT_EQUAL(garbage_find(place, &found), 0);
 	CU_ASSERT_EQUAL(found.files, 3);
+	CU_ASSERT_EQUAL(clean_with(place, 0), STEP_CODE_REFUSED);
 	CU_ASSERT_TRUE(is_there("blobs/" B));
 	CU_ASSERT_EQUAL(clean(), STEP_CODE_DONE);
 	CU_ASSERT_EQUAL(garbage_find(place, &found), 0);

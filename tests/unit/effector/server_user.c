@@ -424,9 +424,13 @@ exited_server_takes_user_of_command_or_engine(void)
 static int
 perform(builtin_function *operation, const char *argument)
 {
+	struct garbage found = { .digest = 0 };
+
+	if (operation == disk_clean)
+		(void)garbage_find(argument, &found);
 	return operation(&(struct step_context){ .config = &config,
 	    .state_directory = state, .runtime_directory = scratch,
-	    .target = "n1/one", .argument = argument });
+	    .target = "n1/one", .argument = argument, .number = found.digest });
 }
 
 static void

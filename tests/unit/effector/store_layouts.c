@@ -118,8 +118,10 @@ clean(void)
 {
 	struct garbage found;
 	int directory = open(store, O_RDONLY | O_DIRECTORY);
-	int error = garbage_remove_at(directory, 0, &found);
+	int error = garbage_find_at(directory, &found);
 
+	if (error == 0)
+		error = garbage_remove_at(directory, found.digest, &found);
 	close(directory);
 	CU_ASSERT_EQUAL(access(unused.path, F_OK) == 0, error != 0);
 	return error != 0 ? error : found.files;
