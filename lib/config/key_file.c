@@ -30,7 +30,7 @@ read_part(const char *path, const char *skipped, const char *ends,
 	length = strcspn(start, ends);
 	if (length == 0 || length >= KEY_FILE_BYTES - 1)
 		error = length == 0 ? -ENODATA : -EMSGSIZE;
-	else if (start[length + strspn(start + length, " \t")] == '=')
+	else if (strspn(start + length + strspn(start + length, " \t"), ":="))
 		error = -EBADMSG;	/* the name of a variable */
 	else
 		memcpy(part, start, length);
@@ -45,8 +45,8 @@ read_part(const char *path, const char *skipped, const char *ends,
 static bool
 is_key(const char *word)
 {
-	static const char *const labels[] = { "[\"']*", "bearer", "export",
-		"*_key=[!=]*", "*_key=", "*_key:*", "authorization:*" };
+	static const char *const labels[] = { "[\"'#{]*", "bearer", "export",
+		"*key=[!=]*", "*_key=", "*key:*", "authorization:*" };
 
 	for (const char *at = word; *at != '\0'; at++)
 		if (*at < '!' || *at > '~')

@@ -29,7 +29,8 @@ backend_keys_init(struct backend_keys *keys)
 /*
  * Returns false if the previous key must be kept.  A file in a closed directory
  * is reread although it may not have changed, so a failure to get a copy from
- * the supervisor does not mean that the key was withdrawn.
+ * the supervisor does not mean that the key was withdrawn.  Neither does a
+ * malformed file, for which a reload is refused.
  */
 static bool
 read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
@@ -43,7 +44,7 @@ read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
 		log_warnx("cannot read the key of backend %s from %s: %s",
 		    key->backend, key->path, key_file_strerror(error));
 	key->error = error;
-	return error == 0 || !hidden;
+	return error == 0 || (!hidden && error != -EBADMSG && error != -EILSEQ);
 }
 
 /* Read the files without holding the mutex, since that can block. */

@@ -79,6 +79,8 @@ other_encodings_and_labels_are_refused(void)
 		FORM("bearer sk", -EBADMSG), FORM("api_key=sk", -EBADMSG),
 		FORM("Authorization: Bearer sk", -EBADMSG),
 		FORM("API_KEY: sk", -EBADMSG), FORM("API_KEY:sk", -EBADMSG),
+		FORM("key=sk", -EBADMSG), FORM("api_key : sk", -EBADMSG),
+		FORM("# mine\nsk", -EBADMSG), FORM("{\"a\":\"sk\"}", -EBADMSG),
 		FORM("API_KEY = sk", -EBADMSG), FORM("API_KEY= sk", -EBADMSG),
 		FORM("export OPENAI_API_KEY='sk'\n", -EBADMSG),
 	};

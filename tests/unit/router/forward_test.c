@@ -248,6 +248,8 @@ changed_key_file_is_reread(void)
 	backend_keys_poll(&keys);
 	CU_ASSERT_EQUAL(setrlimit(RLIMIT_NOFILE, &files), 0);
 	CU_ASSERT_TRUE(polls_key(&keys, "rye"));
+	write_key(path, "API_KEY = oats");
+	CU_ASSERT_TRUE(polls_key(&keys, "rye"));
 	config_free(config);
 	scratch_remove(directory);
 }
