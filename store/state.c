@@ -115,7 +115,7 @@ insert_meta(sqlite3 *db)
 	return error;
 }
 
-/* The columns that releases added to versions 6 to 13 without a migration. */
+/* The columns that a file of versions 6 to 13 may lack. */
 static const struct {
 	const char	*table, *name;
 	bool		 is_text;
@@ -136,6 +136,7 @@ static const struct {
 	{ "fault", "typed", false },
 	{ "fault", "repair_note", true },
 	{ "fault", "note_bytes", false },
+	{ "fault", "since_wall_ms", false },
 	{ "prediction", "typed", false },
 	{ "prediction", "unproven", false },
 	{ "prediction", "measurements", true },

@@ -153,6 +153,10 @@ suspect_fault(const struct applying *applying, struct row_fault *fault)
 	/* Include the time for which the fault was already observed. */
 	fault->since_ms = applying->now_ms > age_ms ?
 	    applying->now_ms - age_ms : 1;
+	/* Cluster time omits any downtime since the first occurrence. */
+	if (state_meta(applying->state)->feature_level >= FEATURE_EMBEDDINGS)
+		fault->since_wall_ms = applying->entry->wall_ms -
+		    MIN(applying->entry->wall_ms, age_ms);
 	fault->end_ms = fault->end_wall_ms = 0;
 }
 

@@ -64,12 +64,20 @@ fault_is_live(int64_t state)
 }
 
 int64_t
+fault_start_ms(const struct row_fault *fault)
+{
+	return fault->flaps > 0 || fault->since_ms <= fault->first_ms ||
+	    (fault->open_ms != 0 && fault->open_ms < fault->since_ms) ?
+	    fault->first_ms : fault->since_ms;
+}
+
+int64_t
 fault_start_wall_ms(const struct row_fault *fault)
 {
-	if (fault->flaps > 0 || fault->since_ms <= fault->first_ms ||
-	    (fault->open_ms != 0 && fault->open_ms < fault->since_ms))
+	if (fault_start_ms(fault) == fault->first_ms)
 		return fault->first_wall_ms;
-	return fault->first_wall_ms + fault->since_ms - fault->first_ms;
+	return fault->since_wall_ms != 0 ? fault->since_wall_ms :
+	    fault->first_wall_ms + fault->since_ms - fault->first_ms;
 }
 
 const char *

@@ -54,6 +54,8 @@ const char *fault_state_word(int64_t state);
  * was created for a suspicion that cleared without being confirmed.
  */
 int64_t	fault_start_wall_ms(const struct row_fault *fault);
+/* Return the same moment in cluster time. */
+int64_t	fault_start_ms(const struct row_fault *fault);
 
 /* Return why the fault is not repaired, or "" once it needs no repair. */
 static inline const char *

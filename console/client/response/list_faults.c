@@ -60,12 +60,11 @@ explain_state(json_t *fault, const struct drover_fault_row *row,
 static void
 update_start(json_t *fault, const struct drover_fault_row *row)
 {
-	json_int_t later_ms = json_get_integer(fault, "since_ms") -
-	    json_get_integer(fault, "first_ms");
+	json_int_t since_ms = json_get_integer(fault, "since_wall_ms");
 
-	if (row->flaps > 0 && row->ended == 0 && later_ms > 0)
-		(void)json_object_set_new(fault, "first_wall_ms", json_integer(
-		    json_get_integer(fault, "first_wall_ms") + later_ms));
+	if (row->flaps > 0 && row->ended == 0 && since_ms != 0)
+		(void)json_object_set_new(fault, "first_wall_ms",
+		    json_integer(since_ms));
 }
 
 /* Return sorted copies of the faults, adding "from" to those with a cause. */

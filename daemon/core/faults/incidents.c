@@ -85,8 +85,7 @@ static struct incident_member
 make_member(struct drover_fault_row *row, const struct row_fault *fault)
 {
 	return (struct incident_member){ .row = row, .fault = fault,
-		.start_ms = fault->first_ms + fault_start_wall_ms(fault) -
-		    fault->first_wall_ms,
+		.start_ms = fault_start_ms(fault),
 		.family = fault_group_family(fault->class),
 		.actual_class = correlate_actual_class(fault->class),
 		.cause = row->explanation[0] == '\0' ? DIAGNOSIS_NONE :

@@ -248,9 +248,9 @@ set_fault_row(struct publisher *publisher, const struct healer *healer,
 	row.since = MS_TO_NS(fault_start_wall_ms(fault));
 	/* A local fault is not dated in cluster time. */
 	if (all != NULL && healer != NULL)
-		row.since += MS_TO_NS(shared_start_wall_ms(healer->shared,
-		    fault->first_wall_ms, fault->first_ms, fault->end_wall_ms,
-		    fault->end_ms) - fault->first_wall_ms);
+		row.since = MS_TO_NS(shared_start_wall_ms(healer->shared,
+		    fault_start_wall_ms(fault), fault_start_ms(fault),
+		    fault->end_wall_ms, fault->end_ms));
 	row.ended = MS_TO_NS(fault->end_wall_ms);
 	row.flaps = fault->flaps;
 	if (state != NULL)

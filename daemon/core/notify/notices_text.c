@@ -141,14 +141,14 @@ notices_add_diagnosis(const struct notices_now *now,
 static int64_t
 get_start_ms(const struct notices_now *now, const struct row_fault *fault)
 {
-	struct clock_moment start = { fault->first_wall_ms, fault->first_ms };
+	struct clock_moment start = { fault_start_wall_ms(fault),
+		fault_start_ms(fault) };
 	struct clock_moment end = { fault->end_wall_ms, fault->end_ms };
 
 	if (fault->end_ms == 0)
 		end = (struct clock_moment){ clock_ms(CLOCK_REALTIME),
 			now->now_ms };
-	return fault_start_wall_ms(fault) - start.wall_ms +
-	    clock_steps_restate_ms(now->steps, start, end);
+	return clock_steps_restate_ms(now->steps, start, end);
 }
 
 void

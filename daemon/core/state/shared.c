@@ -163,18 +163,22 @@ shared_restate(const struct shared *shared, enum row_table table, void *row)
 	struct row_fault *fault = row;
 	struct row_plan *plan = row;
 
-	if (table == ROW_TABLE_FAULT)
+	if (table == ROW_TABLE_FAULT) {
 		fault->first_wall_ms = shared_start_wall_ms(shared,
 		    fault->first_wall_ms, fault->first_ms, fault->end_wall_ms,
 		    fault->end_ms);
-	else if (table == ROW_TABLE_PLAN)
+		fault->since_wall_ms = shared_start_wall_ms(shared,
+		    fault->since_wall_ms, fault->since_ms, fault->end_wall_ms,
+		    fault->end_ms);
+	} else if (table == ROW_TABLE_PLAN) {
 		plan->proposed_wall_ms = shared_start_wall_ms(shared,
 		    plan->proposed_wall_ms, plan->proposed_ms,
 		    plan->end_wall_ms, plan->end_ms);
-	else if (table == ROW_TABLE_PREDICTION)
+	} else if (table == ROW_TABLE_PREDICTION) {
 		prediction->made_wall_ms = shared_start_wall_ms(shared,
 		    prediction->made_wall_ms, prediction->made_ms,
 		    prediction->settled_wall_ms, prediction->settled_ms);
+	}
 }
 
 int64_t

@@ -355,7 +355,8 @@ static void
 a_recurrence_is_listed_with_its_own_start(void)
 {
 	const char *text = printed(list_faults, "{\"faults\":[{\"id\":1,"
-	    "\"flaps\":1,\"first_ms\":5,\"since_ms\":420005,"
+	    "\"flaps\":1,\"first_ms\":5,\"since_ms\":20005,"
+	    "\"since_wall_ms\":1795220341000,"
 	    "\"first_wall_ms\":1795219921000}]}");
 
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, ":19:01"));

@@ -13,7 +13,7 @@
 
 static struct cluster_state *state;
 static struct changes changes;
-static int64_t now_ms;
+static int64_t now_ms, downtime_ms;
 static char request[32];
 static size_t acts;
 
@@ -26,6 +26,7 @@ begin(void)
 	CU_ASSERT_EQUAL_FATAL(fault_kind_find(FAULT_DISK_FULL)->confirm_ms,
 	    CONFIRM_MS);
 	now_ms = 1000;
+	downtime_ms = 0;
 }
 
 static void
@@ -35,7 +36,7 @@ new_entry(struct entry *entry, enum entry_kind kind)
 	    (long long)state_meta(state)->applied_index);
 	begin_entry(entry, kind, request);
 	entry->cluster_ms = now_ms;
-	entry->wall_ms = 5000000 + now_ms;
+	entry->wall_ms = 5000000 + now_ms + downtime_ms;
 }
 
 static int
@@ -327,6 +328,20 @@ true_times_need_their_level(void)
 }
 
 static void
+a_later_start_includes_the_downtime(void)
+{
+	begin();
+	set_level(FEATURE_EMBEDDINGS);
+	CU_ASSERT_EQUAL(see(FAULT_DISK_FULL, "n1/state", "full"), REPLY_OK);
+	CU_ASSERT_EQUAL(on_fault(ENTRY_FAULT_CLEAR, only()->id), REPLY_OK);
+	now_ms += 1000;
+	downtime_ms = 25000;
+	CU_ASSERT_EQUAL(see(FAULT_DISK_FULL, "n1/state", "full"), REPLY_OK);
+	CU_ASSERT_EQUAL(fault_start_wall_ms(only()) - only()->first_wall_ms,
+	    26000);
+}
+
+static void
 past_fault_displaces_only_closed_ones(void)
 {
 	char target[32];
@@ -371,6 +386,8 @@ every_transition_connects_valid_states(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a later start includes the downtime",
+	    a_later_start_includes_the_downtime },
 	{ "a symptom is suspected until it has lasted",
 	    a_symptom_is_suspected_until_it_has_lasted },
 	{ "a fault without a dwell time opens at once",
