@@ -8,6 +8,7 @@ drover_unit_test(effector-store-session SOURCES store_session.c
 	LIBS drover-effector-room)
 drover_unit_test(effector-message SOURCES message.c
 	LIBS drover-effector-message)
+drover_unit_test(effector-garbage SOURCES garbage.c LIBS drover-effector-room)
 drover_unit_test(effector-logs SOURCES logs.c LIBS drover-effector-room)
 drover_unit_test(effector-follower SOURCES follower.c LIBS drover-effector-room)
 drover_unit_test(effector-container SOURCES container.c
