@@ -140,6 +140,7 @@ static const struct {
 	{ "prediction", "typed", false },
 	{ "prediction", "unproven", false },
 	{ "prediction", "measurements", true },
+	{ "accuracy", "silent_milli", false },
 	{ "plan", "typed", false },
 	{ "plan", "end_code", false },
 	{ "plan", "measurements", true },

@@ -40,7 +40,8 @@ prediction_accuracy(const struct row_accuracy *row)
 		.lead_ms = row->lead_ms, .hits_milli = row->hits_milli,
 		.misses_milli = row->misses_milli,
 		.unforeseen_milli = row->unforeseen_milli,
-		.brier_milli_ppm = row->brier_milli_ppm };
+		.brier_milli_ppm = row->brier_milli_ppm,
+		.silent_milli = row->silent_milli };
 }
 
 static void
@@ -55,7 +56,8 @@ put_accuracy(struct applying *applying, int64_t class,
 		.hits_milli = accuracy->hits_milli,
 		.misses_milli = accuracy->misses_milli,
 		.unforeseen_milli = accuracy->unforeseen_milli,
-		.brier_milli_ppm = accuracy->brier_milli_ppm };
+		.brier_milli_ppm = accuracy->brier_milli_ppm,
+		.silent_milli = accuracy->silent_milli };
 
 	applying_put(applying, ROW_TABLE_ACCURACY, &row);
 }
@@ -67,6 +69,24 @@ accuracy_before(const struct applying *applying, int64_t class)
 	const struct row_accuracy *row = state_accuracy(applying->state, class);
 
 	return row == NULL ? (struct accuracy){ 0 } : prediction_accuracy(row);
+}
+
+/* Return whether the prediction's fault was open, and not silenced, then. */
+static bool
+has_warned(const struct cluster_state *state,
+    const struct row_prediction *prediction, int64_t at_ms)
+{
+	const struct row_fault *fault;
+
+	STATE_EACH(fault, state, FAULT)
+		if (fault->class == prediction->class && fault->open_ms != 0 &&
+		    fault->open_ms <= at_ms &&
+		    (fault->end_ms == 0 || fault->end_ms >= at_ms) &&
+		    fault->state != FAULT_STATE_SILENCED &&
+		    strcmp(fault->target, prediction->target) == 0 &&
+		    strcmp(fault->device, prediction->device) == 0)
+			return true;
+	return false;
 }
 
 static void
@@ -81,25 +101,54 @@ settle_prediction(struct applying *applying,
 	prediction.settled_wall_ms = applying->entry->wall_ms;
 	accuracy_settle(&accuracy, outcome,
 	    (int32_t)prediction.probability_ppm, at_ms - before->made_ms);
+	if (outcome == OUTCOME_HIT &&
+	    state_meta(applying->state)->feature_level >= FEATURE_EMBEDDINGS &&
+	    !has_warned(applying->state, before, at_ms))
+		accuracy_silent(&accuracy);
 	put_accuracy(applying, before->class, &accuracy);
 	applying_put(applying, ROW_TABLE_PREDICTION, &prediction);
 	audit_prediction(applying, &prediction, outcome_word(before->outcome));
+}
+
+/* A restart or a cleanup has the same effect whichever fault it was for. */
+static bool
+can_avert(const struct cluster_state *state, const struct row_plan *plan,
+    const struct row_prediction *prediction)
+{
+	const struct strategy_effect *effect = strategy_effect(plan->strategy);
+	bool same = strcmp(plan->target, prediction->target) == 0;
+
+	if (same && plan->class == prediction->class &&
+	    strcmp(plan->device, prediction->device) == 0)
+		return true;
+	if (state_meta(state)->feature_level < FEATURE_EMBEDDINGS ||
+	    effect == NULL || strcmp(plan->node, prediction->node) != 0)
+		return false;
+	if (prediction->class == FAULT_PREDICTED_DISK_FULL)
+		return plan->strategy == STRATEGY_DISK_CLEAN ||
+		    plan->strategy == STRATEGY_MODEL_REMOVE;
+	if (effect->takes == STRATEGY_TAKES_BACKEND)
+		return same || prediction->class == FAULT_PREDICTED_NODE_MEM ||
+		    prediction->class == FAULT_PREDICTED_GPU_MEM;
+	return effect->takes == STRATEGY_TAKES_NODE;
 }
 
 static bool
 was_repaired(const struct cluster_state *state,
     const struct row_prediction *prediction)
 {
+	/* The drain before a restart already stops a leak. */
+	bool from_start = state_meta(state)->feature_level >=
+	    FEATURE_EMBEDDINGS;
 	const struct row_plan *plan;
 
 	if (state_meta(state)->feature_level < FEATURE_TYPED)
 		return false;
 	STATE_EACH(plan, state, PLAN)
-		if (plan->class == prediction->class &&
+		if ((plan->acted_ms >= prediction->made_ms ||
+		    (from_start && plan->start_ms >= prediction->made_ms)) &&
 		    !strategy_has(plan->strategy, TRAIT_WAITS) &&
-		    plan->acted_ms >= prediction->made_ms &&
-		    strcmp(plan->target, prediction->target) == 0 &&
-		    strcmp(plan->device, prediction->device) == 0)
+		    can_avert(state, plan, prediction))
 			return true;
 	return false;
 }
@@ -109,23 +158,31 @@ was_repaired(const struct cluster_state *state,
  * or treated by a plan.
  */
 static bool
-is_acted_on(const struct applying *applying,
+is_acted_on(const struct cluster_state *state,
     const struct row_prediction *prediction)
 {
-	const struct row_node *node = state_node(applying->state,
-	    prediction->node);
+	const struct row_node *node = state_node(state, prediction->node);
 	const struct row_fault *fault;
 
 	if (node != NULL && node->drain_index > prediction->id)
 		return true;
-	STATE_EACH(fault, applying->state, FAULT)
+	STATE_EACH(fault, state, FAULT)
 		if (fault->class == prediction->class &&
 		    fault->last_ms >= prediction->made_ms &&
 		    fault->acknowledged_by[0] != '\0' &&
 		    strcmp(fault->target, prediction->target) == 0 &&
 		    strcmp(fault->device, prediction->device) == 0)
 			return true;
-	return was_repaired(applying->state, prediction);
+	return was_repaired(state, prediction);
+}
+
+bool
+prediction_is_averted(const struct cluster_state *state,
+    const struct row_prediction *prediction, int64_t exit_ms)
+{
+	return state_meta(state)->feature_level >= FEATURE_EMBEDDINGS &&
+	    prediction_outcome(prediction) == OUTCOME_WITHDRAWN &&
+	    (exit_ms >= prediction->made_ms || is_acted_on(state, prediction));
 }
 
 static bool
@@ -311,7 +368,7 @@ apply_prediction_reached(struct applying *applying)
 	if (one == NULL)
 		return count_unforeseen(applying, class);
 	settle_prediction(applying, one, outcome_when_reached(one->made_ms,
-	    one->horizon_ms, is_acted_on(applying, one), at_ms), at_ms);
+	    one->horizon_ms, is_acted_on(applying->state, one), at_ms), at_ms);
 	return REPLY_OK;
 }
 
@@ -334,6 +391,8 @@ int
 apply_prediction_due(struct applying *applying)
 {
 	int64_t id = entry_number(applying->entry, ARGUMENT_ID, 0);
+	/* This is the time since the target's server exited. */
+	int64_t age_ms = entry_number(applying->entry, ARGUMENT_AGE_MS, -1);
 	const struct row_prediction *one = state_prediction(applying->state,
 	    id);
 
@@ -342,11 +401,18 @@ apply_prediction_due(struct applying *applying)
 	if (one->outcome != OUTCOME_OPEN)
 		return refuse(applying, REPLY_SETTLED,
 		    outcome_word(one->outcome), id, 0);
+	/* If it stayed open, it would take the credit for the next leak. */
+	if (prediction_is_averted(applying->state, one,
+	    age_ms < 0 ? -1 : applying->now_ms - age_ms)) {
+		settle_prediction(applying, one, OUTCOME_AVERTED,
+		    applying->now_ms);
+		return REPLY_OK;
+	}
 	if (applying->now_ms - one->made_ms <= one->horizon_ms)
 		return refuse(applying, REPLY_NOT_DUE, "",
 		    applying->now_ms - one->made_ms, one->horizon_ms);
 	settle_prediction(applying, one,
-	    outcome_when_due(is_acted_on(applying, one),
+	    outcome_when_due(is_acted_on(applying->state, one),
 	    was_monitored(applying, one)), applying->now_ms);
 	return REPLY_OK;
 }

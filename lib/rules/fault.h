@@ -64,9 +64,18 @@ fault_repair_note(const struct row_fault *fault)
 	return fault->end_ms == 0 ? fault->repair_note : "";
 }
 
+struct cluster_state;
+
 /* Read prediction accuracy from the shared state.  Thread-safe. */
 
 struct accuracy prediction_accuracy(const struct row_accuracy *row);
+/*
+ * Return whether the prediction was withdrawn after an intervention, so that
+ * prediction.due can settle it early.  exit_ms is the cluster time at which its
+ * server last exited, or -1.
+ */
+bool	prediction_is_averted(const struct cluster_state *state,
+	    const struct row_prediction *prediction, int64_t exit_ms);
 
 /* Return the outcome to display.  OUTCOME_WITHDRAWN is never stored. */
 static inline enum outcome

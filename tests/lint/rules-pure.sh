@@ -13,7 +13,7 @@ allowed="$allowed|SHA256_(Init|Update|Final)"
 allowed="$allowed|fault_kind_(by_name|find)"
 allowed="$allowed|fault_kind_is_(boot|predicted|placement|routine)"
 allowed="$allowed|outcome_(word|when_due|when_reached)"
-allowed="$allowed|accuracy_(settle|unforeseen)"
+allowed="$allowed|accuracy_(settle|silent|unforeseen)"
 # These functions only convert between values and text.
 allowed="$allowed|legacy_.*|measurements_encode|stored_(copy|format)|fault_text_join"
 # The time scale is constant while a process runs.

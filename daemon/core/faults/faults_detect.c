@@ -394,6 +394,24 @@ read_clocks(const struct faults_input *seen, struct judge_row *row)
 	}
 }
 
+/* Report a restart, which may have averted a prediction for the backend. */
+static void
+watch_server(struct faults *faults, struct faults_object *looked, int server)
+{
+	struct finding_place place;
+
+	if (server == 0 || server == looked->server)
+		return;
+	if (looked->server != 0) {
+		findings_set_place(&place, looked->object, "");
+		record_reached(faults, &(struct finding){
+		    .number = FINDINGS_EXIT, .since_ms = faults->checked_ms },
+		    &place);
+		faults->findings.revision++;
+	}
+	looked->server = server;
+}
+
 static void
 step_backend(struct faults *faults, const struct faults_input *seen,
     size_t which)
@@ -433,6 +451,7 @@ step_backend(struct faults *faults, const struct faults_input *seen,
 		return;
 	detect_judge(looked->detect, &row, &sink);
 	faults_note_suspect(looked, status);
+	watch_server(faults, looked, status->server);
 	/* The server may have started since it last refused a connection. */
 	looked->down = status->state == DROVER_BACKEND_STATE_DOWN &&
 	    !(status->refuses && status->listens);

@@ -22,6 +22,7 @@ struct faults_object {
 	bool		 wants_canary;
 	bool		 down;		/* backend was down in the last
 					   sample */
+	int		 server;	/* the backend's last known pid, or 0 */
 	/* The model of a backend that was last found hung or garbled, or "". */
 	char		 suspect[96];
 };

@@ -384,7 +384,8 @@ read_reached(struct findings_reading *reading, void *row)
 	reached->number = read_number(reading, "number", 1, INT64_MAX);
 	reached->at_ms = read_age(reading, "age_ms");
 	reached->found_ms = read_age(reading, "found_ms");
-	return fault_kind_is_predicted((unsigned int)class);
+	return fault_kind_is_predicted((unsigned int)class) ||
+	    class == FINDINGS_EXIT;
 }
 
 static bool

@@ -69,8 +69,10 @@ struct finding_standing {
 
 /*
  * An event recording that a metric has reached a limit for which the detectors
- * make predictions.
+ * make predictions.  The class FINDINGS_EXIT records instead that the server of
+ * a backend has exited, which releases its resources.
  */
+#define FINDINGS_EXIT	FAULT_BACKEND_CRASH
 struct finding_reached {
 	struct finding_place	place;
 	enum fault_class	class;

@@ -491,7 +491,8 @@ is_settled(struct comparison *pass, const struct reconcile_node *one,
 	bool fresh = reached->found_ms - one->findings.begun_ms <
 	    RECONCILE_GRACE_MS;
 
-	if (reached->number <= one->reported ||
+	if (reached->class == FINDINGS_EXIT ||
+	    reached->number <= one->reported ||
 	    !all_voters_know(pass, reached->class))
 		return true;
 	begin_entry(pass, one->node, one->node);
@@ -611,6 +612,40 @@ withdraw(struct comparison *pass, const struct row_prediction *one)
 	return true;
 }
 
+/* Settle a prediction as soon as an intervention has ended its symptoms. */
+static bool
+avert(struct comparison *pass, const struct row_prediction *one)
+{
+	const struct reconcile_node *node = reconcile_find_node(pass->watch,
+	    one->node);
+	int64_t age_ms = -1;
+
+	if (!reconcile_is_reporting(node, pass->now_ms) ||
+	    findings_find(&node->findings, one->class, one->target,
+	    one->device) != NULL)
+		return false;
+	for (size_t i = 0; i < node->findings.reached_count; i++) {
+		const struct finding_reached *event =
+		    &node->findings.reached[i];
+
+		if (event->class == FINDINGS_EXIT &&
+		    (one->class == FAULT_PREDICTED_NODE_MEM ||
+		    one->class == FAULT_PREDICTED_GPU_MEM ||
+		    strcmp(event->place.object, one->target) == 0))
+			age_ms = MAX(pass->now_ms - event->at_ms, 0);
+	}
+	if (!prediction_is_averted(pass->state, one,
+	    age_ms < 0 ? -1 : pass->cluster_ms - age_ms))
+		return false;
+	*pass->entry = (struct entry){ .kind = ENTRY_PREDICTION_DUE };
+	(void)entry_add_number(pass->entry, ARGUMENT_ID, one->id);
+	(void)entry_add_number(pass->entry, ARGUMENT_LOOKED, 1);
+	if (age_ms >= 0)
+		(void)entry_add_number(pass->entry, ARGUMENT_AGE_MS, age_ms);
+	begin_entry(pass, one->node, one->node);
+	return true;
+}
+
 /* Settle or withdraw predictions.  This must run after next_reached(). */
 static bool
 next_due(struct comparison *pass)
@@ -621,7 +656,7 @@ next_due(struct comparison *pass)
 	STATE_EACH(one, pass->state, PREDICTION) {
 		if (one->outcome != OUTCOME_OPEN)
 			continue;
-		if (withdraw(pass, one))
+		if (withdraw(pass, one) || avert(pass, one))
 			return true;
 		if (pass->cluster_ms - one->made_ms <=
 		    one->horizon_ms + PREDICTION_GRACE_MS ||

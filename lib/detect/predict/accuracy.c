@@ -15,6 +15,7 @@ fade(struct accuracy *accuracy)
 	    accuracy->unforeseen_milli * KEPT_MILLI / 1000;
 	accuracy->brier_milli_ppm =
 	    accuracy->brier_milli_ppm * KEPT_MILLI / 1000;
+	accuracy->silent_milli = accuracy->silent_milli * KEPT_MILLI / 1000;
 }
 
 static void
@@ -58,6 +59,13 @@ accuracy_unforeseen(struct accuracy *accuracy)
 	fade(accuracy);
 	accuracy->unforeseen++;
 	accuracy->unforeseen_milli += 1000;
+}
+
+void
+accuracy_silent(struct accuracy *accuracy)
+{
+	accuracy->unforeseen++;
+	accuracy->silent_milli += 1000;
 }
 
 enum outcome
@@ -108,7 +116,8 @@ accuracy_precision_ppm(const struct accuracy *accuracy)
 int32_t
 accuracy_recall_ppm(const struct accuracy *accuracy)
 {
-	return share_ppm(accuracy->hits_milli, accuracy->unforeseen_milli);
+	return share_ppm(accuracy->hits_milli - accuracy->silent_milli,
+	    accuracy->unforeseen_milli + accuracy->silent_milli);
 }
 
 int32_t

@@ -8,8 +8,9 @@
  *	void     the object was not monitored at the end of the horizon, was
  *	         removed, or had already reached the limit
  *
- * Reaching a limit without an open prediction counts as unforeseen.  Averted
- * and void predictions cannot be evaluated and do not affect accuracy.
+ * Reaching a limit without an open prediction counts as unforeseen.  So does a
+ * hit that had raised no fault, which counts for the precision but against the
+ * recall.  Averted and void predictions do not affect accuracy.
  * Repeating an open prediction only updates its latest probability; the
  * original one is scored.
  *
@@ -53,6 +54,7 @@ struct accuracy {
 	int64_t	misses_milli;
 	int64_t	unforeseen_milli;
 	int64_t	brier_milli_ppm;
+	int64_t	silent_milli;		/* the hits without a warning */
 };
 
 /* Return the outcome of reaching the limit.  "acted" means an intervention. */
@@ -71,6 +73,8 @@ void	accuracy_settle(struct accuracy *accuracy, enum outcome outcome,
 	    int32_t probability_ppm, int64_t lead_ms);
 /* Record a fault that was not predicted. */
 void	accuracy_unforeseen(struct accuracy *accuracy);
+/* Record that the hit which was just settled had warned nobody. */
+void	accuracy_silent(struct accuracy *accuracy);
 /* These return ACCURACY_UNKNOWN until there is a relevant outcome. */
 int32_t	accuracy_precision_ppm(const struct accuracy *accuracy);
 int32_t	accuracy_recall_ppm(const struct accuracy *accuracy);

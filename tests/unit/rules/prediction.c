@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "rules/fault.h"
 #include "rules/strategy.h"
 #include "tests/unit/detect/predictor.h"
 #include "tests/unit/rules/generate.h"
@@ -309,7 +310,7 @@ oldest_resolved_predictions_evicted(void)
 }
 
 static int64_t
-outcome_after_plan(int64_t level, enum strategy_number strategy)
+outcome_after_plan(int64_t level, enum strategy_number strategy, int64_t class)
 {
 	struct row_plan *plan = calloc(1, sizeof(*plan));
 
@@ -317,9 +318,12 @@ outcome_after_plan(int64_t level, enum strategy_number strategy)
 	begin();
 	set_level(state, level);
 	claim(CLASS, 800000, HORIZON_MS);
-	*plan = (struct row_plan){ .id = 1, .class = CLASS, .target = "n1",
-		.device = "filesystem/state", .strategy = strategy,
-		.acted_ms = now_ms + 1, .end_ms = now_ms + 2 };
+	*plan = (struct row_plan){ .id = 1, .class = class, .target = "n1",
+		.node = "n1", .device = "filesystem/state",
+		.strategy = strategy, .start_ms = now_ms + 1 };
+	/* From this level on, the plan need not have finished its steps. */
+	if (level < FEATURE_EMBEDDINGS)
+		plan->acted_ms = plan->end_ms = now_ms + 2;
 	CU_ASSERT_EQUAL(state_put(state, ROW_TABLE_PLAN, plan), 0);
 	pass(HORIZON_MS + 1);
 	due(last()->id, 1);
@@ -330,16 +334,74 @@ static void
 a_plan_averts_its_prediction(void)
 {
 	CU_ASSERT_EQUAL(outcome_after_plan(FEATURE_TYPED,
-	    STRATEGY_DISK_CLEAN), OUTCOME_AVERTED);
+	    STRATEGY_DISK_CLEAN, CLASS), OUTCOME_AVERTED);
 	CU_ASSERT_EQUAL(outcome_after_plan(FEATURE_TYPED,
-	    STRATEGY_WATCH), OUTCOME_MISS);
+	    STRATEGY_WATCH, CLASS), OUTCOME_MISS);
 	CU_ASSERT_EQUAL(outcome_after_plan(FEATURE_TYPED - 1,
-	    STRATEGY_DISK_CLEAN), OUTCOME_MISS);
+	    STRATEGY_DISK_CLEAN, CLASS), OUTCOME_MISS);
+	/* A plan for another fault counts if it frees the same resource. */
+	CU_ASSERT_EQUAL(outcome_after_plan(FEATURE_EMBEDDINGS,
+	    STRATEGY_MODEL_REMOVE, 0), OUTCOME_AVERTED);
+	CU_ASSERT_EQUAL(outcome_after_plan(FEATURE_EMBEDDINGS,
+	    STRATEGY_BACKEND_RESTART, 0), OUTCOME_MISS);
+	CU_ASSERT_EQUAL(outcome_after_plan(FEATURE_PREVIOUS,
+	    STRATEGY_MODEL_REMOVE, 0), OUTCOME_MISS);
+}
+
+static void
+averted_prediction_is_settled_when_withdrawn(void)
+{
+	for (int64_t level = FEATURE_PREVIOUS; level <= FEATURE_EMBEDDINGS;
+	    level++) {
+		begin();
+		set_level(state, level);
+		claim(CLASS, 800000, HORIZON_MS);
+		claim(CLASS, 0, HORIZON_MS);
+		CU_ASSERT_EQUAL(due(last()->id, 1), REPLY_NOT_DUE);
+		claim(CLASS, 800000, HORIZON_MS);
+		acknowledge();
+		CU_ASSERT_EQUAL(due(last()->id, 1), REPLY_NOT_DUE);
+		claim(CLASS, 0, HORIZON_MS);
+		(void)due(last()->id, 1);
+		CU_ASSERT_EQUAL(last()->outcome, level < FEATURE_EMBEDDINGS ?
+		    OUTCOME_OPEN : OUTCOME_AVERTED);
+	}
+}
+
+/* Return the recall after a hit whose fault opened lead_ms before the limit. */
+static int32_t
+recall_after_hit(int64_t level, int64_t lead_ms)
+{
+	struct accuracy counted;
+
+	begin();
+	set_level(state, level);
+	claim(CLASS, 800000, HORIZON_MS);
+	pass(60000);
+	acknowledge();
+	pass(30000);
+	reach(30000 - lead_ms);
+	counted = prediction_accuracy(accuracy());
+	CU_ASSERT_EQUAL(accuracy_precision_ppm(&counted), 1000000);
+	return accuracy_recall_ppm(&counted);
+}
+
+static void
+recall_needs_a_fault_before_the_limit(void)
+{
+	CU_ASSERT_EQUAL(recall_after_hit(FEATURE_EMBEDDINGS, 20000), 1000000);
+	CU_ASSERT_EQUAL(recall_after_hit(FEATURE_EMBEDDINGS, -10000), 0);
+	CU_ASSERT_EQUAL(accuracy()->unforeseen, 1);
+	CU_ASSERT_EQUAL(recall_after_hit(FEATURE_PREVIOUS, -10000), 1000000);
 }
 
 static const struct suite_test tests[] = {
 	{ "a plan averts its prediction",
 	    a_plan_averts_its_prediction },
+	{ "an averted prediction is settled when it is withdrawn",
+	    averted_prediction_is_settled_when_withdrawn },
+	{ "recall needs a fault before the limit",
+	    recall_needs_a_fault_before_the_limit },
 	{ "only the first prediction counts", only_first_prediction_counts },
 	{ "an event within the horizon is a hit", event_within_horizon_hit },
 	{ "an event that never occurs is a miss",
