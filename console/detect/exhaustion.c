@@ -82,7 +82,8 @@ collect_finding(void *user, const struct finding *finding)
 		return;
 	replay->urgent |= fault_kind_find(finding->number)->severity >=
 	    DROVER_SEVERITY_MAJOR || foresight_is_urgent(finding->number,
-	    finding->value_milli, finding->confidence_ppm);
+	    finding->value_milli, finding->threshold_milli,
+	    finding->confidence_ppm);
 	if (!replay->found || !replay->finding.has_forecast)
 		replay->finding = *finding;
 	replay->found = true;

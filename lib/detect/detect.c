@@ -121,8 +121,6 @@ make_scope_detectors(struct detect *detect)
 		return -ENOMEM;
 	latch_init(&detect->gpu->leak_latch, FAULT_GPU_VRAMLEAK, "unclaimed",
 	    "B");
-	detect->gpu->leak_latch.text =
-	    "GPU memory that no model accounts for grew by {}";
 	detect->gpu->leak_latch.threshold = LEAK_BYTES;
 	leak_init(&detect->gpu->leak);
 	latch_init(&detect->gpu->stale_latch, FAULT_GPU_LOST, "stale", "");
@@ -485,13 +483,23 @@ leak_row(const struct detect *detect, struct watched_gpu *one,
 {
 	struct detect_step step = { VERDICT_UNKNOWN, row->at_ms, -1,
 	    leak_times(detect->gap_ms), NULL };
+	bool was_active = one->leak_latch.dwell.active;
 
 	step.verdict = leak_step(&one->leak, row->unclaimed_bytes, row->at_ms);
 	if (step.verdict == VERDICT_UNKNOWN)
 		return;
 	one->leak_latch.value = one->leak.grown_bytes;
 	one->leak_latch.confidence_ppm = 900000;
+	one->leak_latch.text = step.verdict == VERDICT_GOOD ?
+	    "GPU memory that no model accounts for has been released" :
+	    one->leak.stopped ? "GPU memory that no model accounts for grew "
+	    "by {}, and has stopped growing" :
+	    "GPU memory that no model accounts for grew by {}";
 	detect_step_latch(detect, &one->leak_latch, &step, sink);
+	/* The periodic update of texts rarely coincides with a fit. */
+	if (was_active && one->leak_latch.dwell.active)
+		detect_emit(detect, &one->leak_latch, FINDING_STANDS, NULL,
+		    sink);
 }
 
 static void

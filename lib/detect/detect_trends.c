@@ -15,6 +15,8 @@
 #define PROVEN_WINDOW_MS	180000
 /* A model load does not explain growth that has lasted this long. */
 #define LONGEST_LOAD_S		1800
+/* A drain can end the growth, and the warning, this long before a restart. */
+#define RECENT_MS		300000
 /* The confidence in a resource that is nearly exhausted. */
 #define FULL_PPM		900000
 
@@ -75,24 +77,29 @@ detect_recall_routines(struct detect *detect)
 	}
 }
 
-bool
-detect_is_unproven(const struct detect *detect, enum fault_class number)
+/* Return true if a climb or a proven trend reports the class. */
+static bool
+has_warning(const struct detect *detect, enum fault_class number)
 {
-	const struct learned_predictor *model = detect_find_predictor(detect,
-	    number);
-
-	if (model == NULL ||
-	    detect->foresight->settings.promoted[model->features.predictor])
-		return false;
 	for (size_t i = 0; i < detect->trend_count; i++) {
 		const struct watched_trend *one = &detect->trends[i];
 
 		if (one->rule->number == number && one->latch.dwell.active &&
 		    (one->rule->window_ms == 0 ||
 		    one->rule->window_ms >= PROVEN_WINDOW_MS))
-			return false;
+			return true;
 	}
-	return true;
+	return false;
+}
+
+bool
+detect_is_unproven(const struct detect *detect, enum fault_class number)
+{
+	const struct learned_predictor *model = detect_find_predictor(detect,
+	    number);
+
+	return model != NULL && !has_warning(detect, number) &&
+	    !detect->foresight->settings.promoted[model->features.predictor];
 }
 
 static void
@@ -162,15 +169,26 @@ step_forecast(const struct detect *detect, struct watched_trend *one,
 {
 	struct foresight *foresight = detect->foresight;
 	struct climb *climb = &one->forecast.climb;
+	bool repairing = foresight != NULL &&
+	    row->at_ms < foresight->repair_until_ms;
+	bool blamed = foresight != NULL && foresight_is_memory(rule->number) &&
+	    row->at_ms < foresight->blamed_until_ms;
 	struct routine before;
 	enum verdict verdict;
 
+	if (rule->window_ms > 0 && has_warning(detect, rule->number))
+		one->forecast.warned_until_ms = row->at_ms + RECENT_MS;
+	if (rule->window_ms > 0 && (repairing || blamed))
+		one->forecast.repair_until_ms = row->at_ms + RECENT_MS;
 	if (rule->window_ms > 0 || foresight == NULL)
 		return foresee_step(&one->forecast, rule, row->value,
 		    row->at_ms);
 	before = climb->routine;
-	climb->awaits_restart = row->at_ms < foresight->blamed_until_ms &&
-	    foresight_is_memory(rule->number);
+	climb->bounded = row->at_ms < detect->disk.fits_until_ms;
+	climb->repairing = repairing;
+	/* The blame outlasts the fall, but must not apply to the next one. */
+	climb->awaits_restart |= blamed &&
+	    climb->peak_level - climb->trough_level > DROP_MIN_PERCENT;
 	verdict = foresee_step(&one->forecast, rule, row->value, row->at_ms);
 	if (foresight->loads && foresight_is_memory(rule->number) &&
 	    verdict != VERDICT_UNKNOWN) {
@@ -213,6 +231,8 @@ report_forecast(const struct detect *detect, struct watched_trend *one,
 	one->latch.confidence_ppm = finding_ppm(forecast->probability);
 	one->latch.span = foresee_span(forecast, rule);
 	one->latch.horizon_ms = foresee_horizon(rule, &one->latch.span);
+	one->latch.paused_s = rule->window_ms == 0 ?
+	    climb_get_pause(&forecast->climb) : 0;
 	detect_step_latch(detect, &one->latch, step, sink);
 	/* Demand falls by itself, so its drop is not the work of a cleanup. */
 	if (step->verdict == VERDICT_BAD && rule->window_ms == 0 &&
@@ -281,6 +301,10 @@ detect_step_trend(const struct detect *detect, struct watched_trend *one,
 	/* A prediction that ended now would be shown as withdrawn. */
 	if (on && is_reaching(one))
 		return;
+	/* The outcome of an averted prediction is unknown. */
+	if (step.verdict != VERDICT_UNKNOWN && model != NULL &&
+	    rule.window_ms > 0 && one->forecast.averted)
+		model->kept_count = 0;
 	/* The model's averages are slow to notice that the growth is over. */
 	if (step.verdict != VERDICT_UNKNOWN && one->forecast.ended &&
 	    (rule.window_ms > 0 || one->latch.dwell.active) && model != NULL)

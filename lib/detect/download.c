@@ -1,9 +1,29 @@
 #include "detect/download.h"
 
 #include "detect/detect_parts.h"
+#include "detect/predict/disk_limit.h"
 
 /* The only doubt is whether somebody frees space or cancels the download. */
 #define CONFIDENCE_PPM	990000
+/* A sample shows the last bytes of a download within this time. */
+#define LAG_MS		10000
+
+/* Note whether the downloads explain the growth, and stay below disk.full. */
+static void
+check_fit(struct detect *detect, double pending_bytes, double free_bytes)
+{
+	struct latch_disk *disk = &detect->disk;
+	double percent_bytes = disk->free_bytes / (100 - disk->percent);
+	double spare_bytes = free_bytes - pending_bytes;
+
+	if (pending_bytes > disk->pending_bytes)
+		disk->spare_bytes = spare_bytes;
+	if (pending_bytes > 0 &&
+	    spare_bytes > disk->spare_bytes - percent_bytes &&
+	    100 - spare_bytes / percent_bytes < disk_limit_find(GROWTH_LIMIT,
+	    disk->percent, disk->free_bytes))
+		disk->fits_until_ms = detect->at_ms + LAG_MS;
+}
 
 void
 download_check(struct detect *detect, double pending_bytes, double free_bytes,
@@ -21,6 +41,7 @@ download_check(struct detect *detect, double pending_bytes, double free_bytes,
 		step.verdict = VERDICT_BETWEEN;
 		pending_bytes = detect->disk.pending_bytes;
 	}
+	check_fit(detect, pending_bytes, free_bytes);
 	detect->disk.pending_bytes = pending_bytes;
 	/* The usage that will be reached decides the severity. */
 	detect->download->value = 100;

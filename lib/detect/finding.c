@@ -46,9 +46,8 @@ finding_text(char *text, size_t size, double value, const char *unit)
 	    sizes[i]);
 }
 
-/* Format a duration, such as "40 s", "12 min" or "3.5 h". */
-static void
-duration_text(char *text, size_t size, double seconds)
+void
+finding_duration(char *text, size_t size, double seconds)
 {
 	if (!isfinite(seconds))
 		str_fmt(text, size, "never");
@@ -68,9 +67,9 @@ finding_foresee(struct finding *finding, const char *what,
 
 	finding->has_forecast = isfinite(span->expected_s);
 	finding->expected_ms = finding_milli(span->expected_s);
-	duration_text(expected, sizeof(expected), span->expected_s);
-	duration_text(soonest, sizeof(soonest), span->soonest_s);
-	duration_text(latest, sizeof(latest), span->latest_s);
+	finding_duration(expected, sizeof(expected), span->expected_s);
+	finding_duration(soonest, sizeof(soonest), span->soonest_s);
+	finding_duration(latest, sizeof(latest), span->latest_s);
 	if (strcmp(soonest, latest) != 0)
 		str_fmt(between, sizeof(between), " (%s to %s)", soonest,
 		    latest);

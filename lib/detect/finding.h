@@ -79,6 +79,8 @@ int64_t	finding_milli(double value);
 int32_t	finding_ppm(double share);
 /* Format a value with its unit, such as "93.4 %" or "512 MiB". */
 void	finding_text(char *text, size_t size, double value, const char *unit);
+/* Format a duration, such as "40 s", "12 min" or "3.5 h". */
+void	finding_duration(char *text, size_t size, double seconds);
 /*
  * Set the expected time, and set the text to "WHAT in 12 min (9 min to 20 min):
  * 85 % likely".

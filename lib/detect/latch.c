@@ -44,12 +44,17 @@ latch_name_resource(const struct latch *latch)
 static void
 prediction_text(const struct latch *latch, struct finding *finding)
 {
-	char limit[32], what[80];
+	char limit[32], pause[32], what[80];
 
 	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
 	str_fmt(what, sizeof(what), "%s reaches %s",
 	    latch_name_resource(latch), limit);
 	finding_foresee(finding, what, &latch->span);
+	if (latch->paused_s == 0)
+		return;
+	finding_duration(pause, sizeof(pause), latch->paused_s);
+	str_add(finding->text, sizeof(finding->text), "; no growth for %s",
+	    pause);
 }
 
 /* Copy the latch's text, and fill in the value and the plural endings. */

@@ -29,6 +29,7 @@ struct latch {
 	double			 probability;
 	int64_t			 horizon_ms;
 	struct trend_span	 span;
+	double			 paused_s;	/* see climb_get_pause() */
 };
 
 /* The latest state of a file system, for the text of its findings. */
@@ -37,6 +38,8 @@ struct latch_disk {
 	double	free_bytes;
 	double	percent;	/* of the space in use */
 	double	pending_bytes;	/* see download.h */
+	double	spare_bytes;	/* what the downloads were to leave free */
+	int64_t	fits_until_ms;	/* only downloads that fit use the space */
 };
 
 /* The metric of the finding about a download that cannot fit. */

@@ -3,6 +3,7 @@
 #include "core/control/healing.h"
 #include "core/faults/culprits.h"
 #include "core/faults/recovery.h"
+#include "core/servers/acting_plan.h"
 #include "core/servers/hosts.h"
 #include "lib/util.h"
 
@@ -126,6 +127,8 @@ detection_detect(void *state)
 		core->backends->statuses, core->backends->published,
 		healing_is_drilled(core->healing) };
 
+	if (is_plan_acting(core, NULL))
+		faults_note_repair(core->faults);
 	faults_sample(core->faults, core->sample, &input);
 	clones_update_finding(core->cluster);
 	faults_explain_crashes(core->faults,

@@ -83,6 +83,8 @@ struct faults_input {
 	bool				 drill;	/* a drill is running */
 };
 
+/* Before a sample, report that a plan is acting on this node. */
+void	faults_note_repair(struct faults *faults);
 /* Run the detectors on a sample.  Times are from CLOCK_BOOTTIME. */
 void	faults_sample(struct faults *faults, const struct sample *sample,
 	    const struct faults_input *seen);

@@ -9,6 +9,7 @@
 #include "lib/file.h"
 #include "lib/hash.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "process/log.h"
 #include "replica/name.h"
 
@@ -16,6 +17,8 @@
 #define ROUTINES_SUFFIX	".peaks"
 /* Models that appear this soon after the start were probably loaded before. */
 #define DISCOVERY_MS	30000
+/* A resource may be released this long after the steps of a plan. */
+#define REPAIR_LAG_MS	30000
 /* GPU processes that take this share of main memory are loading a model. */
 #define ALLOCATION_SHARE 0.01
 
@@ -160,6 +163,13 @@ faults_watch_loads(struct faults *faults, const struct faults_input *seen)
 	faults->foresight.loads = loading || reserving || (changed &&
 	    (!starting || do_models_dominate(faults, seen)));
 	faults->loaded = loaded;
+}
+
+void
+faults_note_repair(struct faults *faults)
+{
+	faults->foresight.repair_until_ms = faults->checked_ms +
+	    MAX(REPAIR_LAG_MS, faults->gap_ms);
 }
 
 static const char *

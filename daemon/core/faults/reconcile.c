@@ -288,7 +288,7 @@ reconcile_get_severity(const struct reconciler *watch,
 		    DROVER_SEVERITY_MINOR;
 	/* Spare capacity does not help, because the plan needs an operator. */
 	if (foresight_is_urgent(standing->class, standing->value_milli,
-	    standing->confidence_ppm))
+	    standing->threshold_milli, standing->confidence_ppm))
 		return DROVER_SEVERITY_MAJOR;
 	/*
 	 * For these classes, the remaining capacity for the target's other

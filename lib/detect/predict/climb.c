@@ -20,10 +20,6 @@
  */
 #define SETBACK_PERCENT		15
 #define SETBACK_REFILL_S	3600
-/* A smaller drop is noise, so the rise that follows it is not growth. */
-#define DROP_MIN_PERCENT	2
-/* A restarted process has less than this share of its earlier usage. */
-#define RESTART_SHARE		0.4
 #define DAY_S			86400
 #define TURN_MEMORY_S		(8 * DAY_S)
 /* The range of the future rate, relative to the measured one. */
@@ -34,6 +30,14 @@
 /* Growth is at rest once it has missed this many percent, and REST_MIN_S. */
 #define REST_PERCENT		3
 #define REST_MIN_S		120
+#define REST_WARNED_S		1800
+/*
+ * A leak that was repaired in time must still be reported below 90 %, so each
+ * further percent needs a further recurrence.
+ */
+#define UNRESTED_LEVEL_MAX	86
+/* A process may take this long to release its resources. */
+#define EXIT_S			30
 /* A rise of JUMP_PERCENT within this time reserves the resource. */
 #define RESERVE_S		60
 /* This rise of a reservation is a model load, even if none is reported. */
@@ -45,7 +49,8 @@
 void
 climb_init(struct climb *climb, enum climb_nature nature, uint32_t span_s)
 {
-	*climb = (struct climb){ .nature = nature, .span_s = span_s };
+	*climb = (struct climb){ .nature = nature, .span_s = span_s,
+		.limit = 100 };
 }
 
 /*
@@ -138,14 +143,38 @@ get_peak_pace(const struct climb *climb)
 	    get_current_pace(climb);
 }
 
+/* Learn from the latest fall, once it is clear whether a repair caused it. */
+static void
+judge_fall(struct climb *climb)
+{
+	struct routine *routine = &climb->routine;
+	/* A restart releases more than a garbage collection does. */
+	bool repaired = climb->repairing || climb->awaits_restart ||
+	    (climb->nature == CLIMB_PROCESS &&
+	    climb->level < RESTART_SHARE * climb->fall.level);
+
+	if (climb->fall.level == 0 || (!repaired &&
+	    climb->nature == CLIMB_PROCESS &&
+	    climb->now_s - climb->fall.at_s < EXIT_S))
+		return;
+	if (climb->repairing)
+		routine->resting_level = 0;
+	if (!repaired)
+		routine_add_peak(routine, climb->fall.level, climb->fall.pace,
+		    growth_shift(climb->limit, UNRESTED_LEVEL_MAX));
+	/* A leak also pauses while its server is drained for the restart. */
+	else if (climb->doubted && routine->stopped > 0)
+		routine->stopped--;
+	climb->awaits_restart = climb->doubted = false;
+	climb->fall.level = 0;
+}
+
 static void
 record_fall(struct climb *climb)
 {
-	/* A restart releases more than a garbage collection does. */
-	if (!climb->awaits_restart && (climb->nature != CLIMB_PROCESS ||
-	    climb->level >= RESTART_SHARE * climb->peak_level))
-		routine_add_peak(&climb->routine, climb->peak_level,
-		    get_peak_pace(climb), false);
+	if (climb->fall.level == 0)
+		climb->fall = (struct climb_fall){ (uint8_t)climb->peak_level,
+			(uint8_t)get_peak_pace(climb), climb->now_s };
 	climb->active = false;
 	climb->active_pace = 0;
 	climb->percent_s = 0;
@@ -195,18 +224,23 @@ static void
 record_rest(struct climb *climb)
 {
 	struct routine *routine = &climb->routine;
+	double rest_s = fmax(REST_PERCENT * climb->percent_s, REST_MIN_S);
 
+	/* A restart soon after a warning is a repair, and proves nothing. */
+	if (climb->awaits_restart ||
+	    (climb->doubted && climb->nature == CLIMB_PROCESS))
+		rest_s = fmax(rest_s, REST_WARNED_S);
 	if (climb->level <= routine->resting_level - FALL_PERCENT) {
 		routine_add_peak(routine, routine->resting_level,
-		    routine->resting_pace, true);
+		    routine->resting_pace, ROUTINE_RESTED);
 		routine->resting_level = 0;
 	} else if (climb->level > routine->resting_level)
 		routine->resting_level = 0;
 	if (!climb->active && get_peak_pace(climb) != 0 &&
-	    climb->now_s - climb->peak_s >=
-	    fmax(REST_PERCENT * climb->percent_s, REST_MIN_S)) {
+	    climb->now_s - climb->peak_s >= rest_s) {
 		routine->resting_level = (uint8_t)climb->peak_level;
 		routine->resting_pace = (uint8_t)get_peak_pace(climb);
+		climb->doubted = false;
 	}
 }
 
@@ -289,14 +323,27 @@ follow_climb(struct climb *climb)
 		climb->active = climb->reported = follow_reported(climb);
 		/* After a drop, a repair may have prevented the outcome. */
 		if (!climb->active && !climb->came_true &&
-		    climb->level > climb->top_level - DROP_MIN_PERCENT)
+		    climb->level > climb->top_level - DROP_MIN_PERCENT) {
 			routine_add_outcome(&climb->routine, false);
+			climb->doubted = true;
+		}
 		if (!climb->active && climb->peak_level == climb->top_level)
 			climb->rearm_level = (uint8_t)MIN(climb->top_level +
 			    WANDER_PERCENT, climb->top_level <
 			    GROWTH_ALARM_LEVEL ? GROWTH_ALARM_LEVEL : 100);
 	} else if (climb->now_s - climb->peak_s > (double)climb->pause_s)
 		climb->active = false;
+}
+
+static bool
+is_due(const struct climb *climb)
+{
+	if (climb->growth.top != climb->peak_level)
+		return false;
+	return growth_is_due(&climb->growth, climb->passed_s, climb->now_s,
+	    climb->nature == CLIMB_DEMAND) || (!climb->bounded &&
+	    growth_is_imminent(&climb->growth, climb->passed_s, climb->now_s,
+	    climb->limit));
 }
 
 void
@@ -314,6 +361,7 @@ climb_step(struct climb *climb, double value, int64_t at_ms)
 	value = fmin(fmax(value, 0), 100);
 	climb->value = climb->span_s > 0 ? follow_peaks(climb, value) : value;
 	record_level(climb, (int)climb->value);
+	judge_fall(climb);
 	climb->started = true;
 	follow_climb(climb);
 	if (climb->nature != CLIMB_DEMAND)
@@ -330,10 +378,7 @@ climb_step(struct climb *climb, double value, int64_t at_ms)
 	if (climb->level > peak_level &&
 	    climb->passed_s[climb->level] == climb->now_s)
 		measure_climb(climb);
-	climb->due = climb->active && (climb->due ||
-	    (climb->growth.top == climb->peak_level &&
-	    growth_is_due(&climb->growth, climb->passed_s, climb->now_s,
-	    climb->nature == CLIMB_DEMAND)));
+	climb->due = climb->active && (climb->due || is_due(climb));
 }
 
 void
@@ -383,6 +428,15 @@ climb_is_intended(const struct climb *climb)
 
 	/* Growth must use half of what the allocation has left. */
 	return level > 0 && climb->value <= (level + 1 + 100) / 2.0;
+}
+
+double
+climb_get_pause(const struct climb *climb)
+{
+	double idle_s = climb->now_s - climb->refill_s;
+
+	return climb->reported && idle_s >= fmax(REST_PERCENT *
+	    climb->growth.pace_s, REST_MIN_S) ? idle_s : 0;
 }
 
 /* Return the time in which an active climb grows by this many percent. */

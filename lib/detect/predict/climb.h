@@ -18,6 +18,10 @@
 
 #define CLIMB_LEVELS	101
 #define CLIMB_PARTS	6
+/* A smaller drop is noise, so the rise that follows it is not growth. */
+#define DROP_MIN_PERCENT	2
+/* A restarted process has less than this share of its earlier usage. */
+#define RESTART_SHARE		0.4
 
 enum climb_nature {
 	CLIMB_PLAIN,
@@ -61,8 +65,19 @@ struct climb {
 	/* After a false warning, the next one needs this level. */
 	uint8_t		rearm_level;
 	uint32_t	loading_until_s;
-	/* Set by the caller if a fall would be the work of a repair. */
+	/* Set by the caller before each step. */
+	float		limit;		/* the usage that counts as exhausted */
+	bool		repairing;	/* a fall is the work of a plan */
+	bool		bounded;	/* the growth has a size that fits */
+	/* Set by the caller if a server is blamed.  The next fall resets it. */
 	bool		awaits_restart;
+	/* The fall that has yet to be judged, unless its level is 0. */
+	struct climb_fall {
+		uint8_t		level, pace;
+		uint32_t	at_s;
+	}		fall;
+	/* A pause counts as a false warning, unless a repair follows. */
+	bool		doubted;
 	bool		started;
 	bool		active;
 	bool		due;		/* see growth_is_due() */
@@ -100,6 +115,8 @@ void	climb_mark_reached(struct climb *climb);
 bool	climb_is_routine(const struct climb *climb);
 /* Return true if a deliberate allocation explains the current value. */
 bool	climb_is_intended(const struct climb *climb);
+/* Return for how long a reported climb has been overdue to rise, or 0. */
+double	climb_get_pause(const struct climb *climb);
 /* Estimate when an active climb reaches the limit. */
 struct trend_span climb_time_to(const struct climb *climb, double limit);
 

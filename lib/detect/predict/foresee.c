@@ -118,6 +118,16 @@ settle_claim(struct foresee *foresee, const struct trend_rule *rule,
 	foresee->claim_due_ms = 0;
 }
 
+/* Return true if a restart or another repair has followed a warning. */
+static bool
+is_averted(const struct foresee *foresee, double value, int64_t at_ms)
+{
+	return at_ms < foresee->warned_until_ms &&
+	    (value < RESTART_SHARE * foresee->fitted_value ||
+	    (at_ms < foresee->repair_until_ms &&
+	    value <= foresee->fitted_value - DROP_MIN_PERCENT));
+}
+
 static bool
 is_near(const struct foresee *foresee, const struct trend_rule *rule)
 {
@@ -153,6 +163,7 @@ step_climb(struct foresee *foresee, const struct trend_rule *rule,
 	struct climb *climb = &foresee->climb;
 	bool at_limit;
 
+	climb->limit = (float)rule->limit_milli / 1000;
 	climb_step(climb, foresee->value, at_ms);
 	at_limit = 1000 * climb->value >= (double)rule->limit_milli;
 	if (at_limit)
@@ -191,6 +202,17 @@ foresee_step(struct foresee *foresee, const struct trend_rule *rule,
 		trend_init(&foresee->trend, rule->window_ms);
 	if (!trend_step(&foresee->trend, value, at_ms))
 		return VERDICT_UNKNOWN;
+	foresee->averted = is_averted(foresee, value, at_ms);
+	foresee->fitted_value = value;
+	if (foresee->averted) {
+		/* The line would show the earlier growth for a while. */
+		trend_init(&foresee->trend, rule->window_ms);
+		foresee->claim_due_ms = 0;
+		foresee->flat_ms = at_ms;
+		foresee->ended = true;
+		foresee->probability = 0;
+		return VERDICT_GOOD;
+	}
 	p = trend_probability(&foresee->trend.line, limit,
 	    (double)rule->horizon_ms / 1000);
 	settle_claim(foresee, rule, value, limit, at_ms);
@@ -303,6 +325,7 @@ leak_step(struct leak *leak, double unclaimed_bytes, int64_t at_ms)
 	if (isnan(leak->start_bytes))
 		return VERDICT_GOOD;
 	leak->grown_bytes = unclaimed_bytes - leak->start_bytes;
+	leak->stopped = line->slope_late * window_s < LEAK_BYTES / 16;
 	if (leak->grown_bytes < LEAK_BYTES / 2) {
 		leak->start_bytes = NAN;
 		return VERDICT_GOOD;

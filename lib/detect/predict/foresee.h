@@ -21,7 +21,8 @@
  * horizon, the trend opens an internal prediction, called a claim.  The claim
  * is evaluated when it is due, or earlier if the value reaches the limit or
  * falls below its starting point.  The trend has continued if the value
- * covered at least half of the distance to the limit.
+ * covered at least half of the distance to the limit.  A repair after a
+ * warning discards the claim, whose outcome is then unknown.
  *
  * Probabilities are multiplied by the share of trends that continued.  The
  * prior for that share is FORESEE_GOES_ON, weighted as FORESEE_GOES_ON_OF
@@ -58,7 +59,13 @@ struct trend_rule {
 
 struct foresee {
 	union {
-		struct trend	trend;
+		struct {
+			struct trend	trend;
+			double		fitted_value;	/* at the latest fit */
+			bool		averted; /* that fit found a repair */
+			/* The caller sets until when these are recent. */
+			int64_t		warned_until_ms, repair_until_ms;
+		};
 		struct climb	climb;
 	};
 	/* Probability of reaching the limit, or NaN if not yet known. */
@@ -137,6 +144,7 @@ struct leak {
 	struct trend	trend;
 	double		start_bytes;	/* level before the leak, or NaN */
 	double		grown_bytes;
+	bool		stopped;	/* the memory is no longer growing */
 };
 
 void	leak_init(struct leak *leak);

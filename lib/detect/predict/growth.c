@@ -45,6 +45,11 @@
 /* An operator needs ACT_S, but a job may take 60 % of the free capacity. */
 #define ACT_S			300.0
 #define LEAD_EAGER		0.65
+/* Steady growth is reported at least this long before a low limit. */
+#define IMMINENT_S		120.0
+/* Growth is steady up to this variance of its pace, and this slowdown. */
+#define STEADY_NOISE		0.25
+#define STEADY_CHANGE		1.15
 /* The leads for growth to the level of an alarm, and for growth above it. */
 #define LEAD_TO_ALARM		3.0
 #define LEAD_ABOVE_ALARM	1.0
@@ -405,4 +410,24 @@ growth_is_due(const struct growth *growth, const uint32_t *passed_s,
 	if (!eager && LEAD * growth->duration_s < ACT_S)
 		left -= fmax(growth->wait_s / growth->pace_s / 2.0 - 1, 0);
 	return change * left <= get_lead(growth, eager) * size;
+}
+
+int
+growth_shift(double limit, int level)
+{
+	return level - (int)fmax(GROWTH_LIMIT - limit, 0);
+}
+
+bool
+growth_is_imminent(const struct growth *growth, const uint32_t *passed_s,
+    double now_s, double limit)
+{
+	int top = growth->top;
+
+	/* The next level is the next opportunity for a warning. */
+	return limit < GROWTH_LIMIT && now_s <= passed_s[top] &&
+	    (limit - top - 1) * growth->pace_s <= IMMINENT_S &&
+	    limit - top <= LEAD * (top - growth->base) &&
+	    growth->change <= STEADY_CHANGE &&
+	    measure_noise(passed_s, growth->base + 1, top) <= STEADY_NOISE;
 }

@@ -13,6 +13,8 @@
 
 /* Growth to this level is reported ahead of a plain alarm at 90 %. */
 #define GROWTH_ALARM_LEVEL	89
+/* Levels are chosen for a limit of this many percent, or more. */
+#define GROWTH_LIMIT		95
 
 struct growth {
 	int	base, top;	/* the levels of the stretch */
@@ -44,5 +46,13 @@ double	growth_estimate(const struct growth *growth, const uint32_t *passed_s,
  */
 bool	growth_is_due(const struct growth *growth, const uint32_t *passed_s,
 	    double now_s, bool eager);
+/*
+ * Return true if steady growth is minutes away from a limit below GROWTH_LIMIT,
+ * such as that of a small disk.
+ */
+bool	growth_is_imminent(const struct growth *growth,
+	    const uint32_t *passed_s, double now_s, double limit);
+/* Lower a level by as much as the limit is below GROWTH_LIMIT. */
+int	growth_shift(double limit, int level);
 
 #endif

@@ -15,11 +15,6 @@
 #define SIMILAR_PACES	2
 /* A peak at this level was an exhaustion. */
 #define EXHAUSTED_LEVEL	95
-/*
- * A leak that was repaired in time must still be reported below 90 %, so each
- * further percent needs a further recurrence.
- */
-#define UNRESTED_LEVEL_MAX	86
 #define MEMORY_DAYS	35
 /* The outcomes are halved at this count, so that recent ones weigh more. */
 #define OUTCOMES_MAX	16
@@ -32,7 +27,7 @@ routine_pace(double percent_s)
 }
 
 void
-routine_add_peak(struct routine *routine, int level, int pace, bool rested)
+routine_add_peak(struct routine *routine, int level, int pace, int level_max)
 {
 	struct routine_peak *peak;
 	int harmless = level;
@@ -40,8 +35,8 @@ routine_add_peak(struct routine *routine, int level, int pace, bool rested)
 	if (pace <= 0 || pace >= ROUTINE_PACES || level >= EXHAUSTED_LEVEL)
 		return;
 	peak = &routine->peaks[pace];
-	if (!rested) {
-		int cap = MAX(UNRESTED_LEVEL_MAX, peak->harmless_level + 1);
+	if (level_max != ROUTINE_RESTED) {
+		int cap = MAX(level_max, peak->harmless_level + 1);
 
 		harmless = MIN(level, peak->highest_level);
 		harmless = MIN(harmless, cap);

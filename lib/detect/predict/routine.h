@@ -34,10 +34,13 @@ struct routine {
 int	routine_pace(double percent_s);
 /*
  * Record a peak that the value has come back from.  If the growth had not come
- * to rest, an operator may have ended it, so it must occur twice to count.
+ * to rest, an operator may have ended it, so it must occur twice to count,
+ * and once more for each percent above level_max.  Otherwise, level_max is
+ * ROUTINE_RESTED.
  */
+#define ROUTINE_RESTED	(-1)
 void	routine_add_peak(struct routine *routine, int level, int pace,
-	    bool rested);
+	    int level_max);
 /* Return true if similar growth has stopped at or above about this level. */
 bool	routine_covers(const struct routine *routine, int level, int pace);
 /* Record whether the growth that caused a warning has reached its limit. */

@@ -299,9 +299,12 @@ a_close_exhaustion_is_major(void)
 	CU_ASSERT_EQUAL(get_severity(), DROVER_SEVERITY_MAJOR);
 	/* A distant or an unlikely exhaustion notifies nobody. */
 	CU_ASSERT_FALSE(foresight_is_urgent(FAULT_PREDICTED_NODE_MEM, 69000,
-	    990000));
+	    97000, 990000));
 	CU_ASSERT_FALSE(foresight_is_urgent(FAULT_PREDICTED_NODE_MEM, 89000,
-	    600000));
+	    97000, 600000));
+	/* A small disk is full at 80 %. */
+	CU_ASSERT_TRUE(foresight_is_urgent(FAULT_PREDICTED_DISK_FULL, 66000,
+	    80000, 750000));
 }
 
 /* Start droverd, and return whether a cache that fills causes a finding. */

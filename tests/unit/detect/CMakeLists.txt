@@ -33,5 +33,7 @@ add_executable(detect-replay predictor.c replay.c)
 target_link_libraries(detect-replay PRIVATE drover-core-parts)
 set_target_properties(detect-replay PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+drover_unit_test(detect-repair SOURCES repair.c
+	LIBS drover-core-parts rules-generate)
 drover_unit_test(detect-model-loss SOURCES model_loss.c
 	LIBS drover-core-parts)

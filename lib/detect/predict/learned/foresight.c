@@ -15,8 +15,8 @@
  * is below the usage at which a climb usually raises its fault, because growth
  * in large steps may have only one more step to go.
  */
-#define URGENT_MILLI		90000
-#define URGENT_CONFIDENT_MILLI	70000
+#define URGENT_LEVEL		90
+#define URGENT_CONFIDENT_LEVEL	70
 #define CONFIDENT_PPM		700000
 
 /* Version 1 also had models of gpu.lost and node.down. */
@@ -83,14 +83,19 @@ foresight_is_loading(const struct foresight *foresight, enum fault_class number,
 
 bool
 foresight_is_urgent(enum fault_class number, int64_t value_milli,
-    int64_t confidence_ppm)
+    int64_t limit_milli, int64_t confidence_ppm)
 {
+	int level = confidence_ppm >= CONFIDENT_PPM ? URGENT_CONFIDENT_LEVEL :
+	    URGENT_LEVEL;
+
 	if (!foresight_is_memory(number) &&
 	    number != FAULT_PREDICTED_DISK_FULL &&
 	    number != FAULT_PREDICTED_BACKEND_FILES)
 		return false;
-	return value_milli >= (confidence_ppm >= CONFIDENT_PPM ?
-	    URGENT_CONFIDENT_MILLI : URGENT_MILLI);
+	/* A finding may have no limit, or one that is not a usage. */
+	if (limit_milli > INT64_C(1000) * URGENT_CONFIDENT_LEVEL)
+		level = growth_shift((double)limit_milli / 1000, level);
+	return value_milli >= INT64_C(1000) * level;
 }
 
 static uint64_t

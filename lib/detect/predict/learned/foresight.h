@@ -54,6 +54,8 @@ struct foresight {
 	bool				 growth_fits;
 	/* Until then, the growth of some memory is blamed on a server. */
 	int64_t				 blamed_until_ms;
+	/* Until then, a plan may cause a release of any resource. */
+	int64_t				 repair_until_ms;
 	struct routines			 routines;
 };
 
@@ -82,7 +84,7 @@ bool	foresight_is_memory(enum fault_class number);
  * enough to notify an operator.
  */
 bool	foresight_is_urgent(enum fault_class number, int64_t value_milli,
-	    int64_t confidence_ppm);
+	    int64_t limit_milli, int64_t confidence_ppm);
 /* Return true if growth_fits rules out a prediction of this class. */
 bool	foresight_will_fit(const struct foresight *foresight,
 	    enum fault_class number);
