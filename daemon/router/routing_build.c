@@ -253,6 +253,10 @@ make_backend(struct schedule_backend *built,
 		built->in_service = true;
 	}
 	built->starting = row->state == DROVER_BACKEND_STATE_LOADING;
+	built->hosted = row->hosted;
+	built->suspended = row->suspended;
+	built->repairing = row->repairing;
+	built->repairable = row->repairable;
 	built->slots = slots_of(row);
 	/* A build from source reports 0.0.0. */
 	built->loads_in_order = built->kind == SCHEDULE_OLLAMA &&

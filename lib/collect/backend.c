@@ -662,6 +662,7 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	status->canary_withheld = status->canaries &&
 	    canary_is_withheld(watch->canary.sender, &watch->canary.question);
 	status->work_percent = NAN;
+	status->is_suspended = false;
 	if (status->state != DROVER_BACKEND_STATE_UP &&
 	    status->state != DROVER_BACKEND_STATE_LOADING)
 		silent = (double)(uv_hrtime() - watch->good_ns) / 1e9;

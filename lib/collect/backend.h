@@ -91,6 +91,7 @@ struct backend_status {
 	int64_t			canary_wall_ns;
 	/* CPU use of the server in percent of one CPU, or NaN; see work.h. */
 	double			work_percent;
+	bool			is_suspended;	/* a process has the state T */
 	/*
 	 * The next two times come from client requests.  They are in
 	 * CLOCK_BOOTTIME, or 0 if the event has not occurred.

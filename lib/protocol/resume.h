@@ -131,6 +131,8 @@ const char *resume_rest(struct resume *resume, size_t *length);
  */
 char	*resume_request(struct resume *resume, struct json_part body,
 	    size_t *length);
+/* Check whether resume_request() would succeed. */
+bool	resume_is_possible(const struct resume *resume, struct json_part body);
 /* Return the earlier tokens in the current prompt.  "resume" may be NULL. */
 uint32_t resume_added_tokens(const struct resume *resume);
 /*

@@ -219,24 +219,44 @@ continue_text(struct resume *resume, struct json_part body,
 	return uses_none(options, unfit, UNFIT);
 }
 
-char *
-resume_request(struct resume *resume, struct json_part body, size_t *length)
+static bool
+write_request(struct resume *resume, struct json_part body,
+    struct json_writer *request)
 {
 	struct edits edits = { 0 };
-	struct json_writer request = { 0 }, message = { 0 };
+	struct json_writer message = { 0 };
 	bool restarts = resume->text.length == 0;
 
 	/* A new start would repeat the reasoning that the client has. */
 	if (resume->over || resume->full || resume->text.failed ||
 	    resume->reasoning.failed || (restarts && resume->tokens > 0) ||
 	    !uses_none(body, unrecorded, ARRAY_SIZE(unrecorded)))
-		return NULL;
+		return false;
 	if (restarts || continue_text(resume, body, &message, &edits))
-		json_edit_write(&edits, body, &request);
+		json_edit_write(&edits, body, request);
 	else
-		request.failed = true;
+		request->failed = true;
 	json_writer_free(&message);
-	if (request.failed) {
+	return !request->failed;
+}
+
+bool
+resume_is_possible(const struct resume *resume, struct json_part body)
+{
+	struct json_writer request = { 0 };
+	struct resume copy = *resume;
+	bool is_possible = write_request(&copy, body, &request);
+
+	json_writer_free(&request);
+	return is_possible;
+}
+
+char *
+resume_request(struct resume *resume, struct json_part body, size_t *length)
+{
+	struct json_writer request = { 0 };
+
+	if (!write_request(resume, body, &request)) {
 		json_writer_free(&request);
 		return NULL;
 	}

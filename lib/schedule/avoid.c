@@ -143,15 +143,15 @@ avoid_note_request(struct sched_route *route, struct ticket *ticket,
 }
 
 /*
- * In Ollama, a request for a hung model can block the other models, so the
- * router on that node holds it back.  An occasional trial request is let
- * through, because nothing else may show that the model has recovered.
+ * A request for a hung model would only wait for the repair to cut it, and in
+ * Ollama it can block the other models.  The router on that node therefore
+ * holds it back.  An occasional trial request is let through, because nothing
+ * else may show that the model has recovered.
  */
 bool
 avoid_is_quarantined(const struct sched_route *route, int64_t now_ms)
 {
-	if (!route->is_local || !route->backend->has_unhung ||
-	    !route_is_hung(route))
+	if (!route->is_local || !route_is_hung(route))
 		return false;
 	return route->in_flight > 0 ||
 	    now_ms - MAX(route->tried_ms, route->hung_ms) < TRIAL_MS;

@@ -1,7 +1,8 @@
 /*
  * Move requests away from a backend that hangs, or refuse them if all do.  A
  * request is refused only if the hang is certain.  In a doubtful case it keeps
- * waiting, because it may still get a response.
+ * waiting, because it may still get a response.  Even a verdict can be wrong,
+ * or end by itself, so it does not cut a response at once.
  */
 #include <stdio.h>
 
@@ -167,6 +168,12 @@ search_elsewhere(struct schedule *schedule, const struct ticket *ticket,
 	const struct sched_route *route = ticket->route;
 	struct ticket other = *ticket;
 
+	other.failures = replay_add_harm(ticket,
+	    replay_judge(ticket, TICKET_MOVED, now_ms));
+	if (ticket->attempt.began) {
+		ticket_require_weights(&other, route);
+		other.retry.tries = 0;
+	}
 	other.retry.tried[other.retry.tries++] = route->id;
 	return route_search_run(schedule, route->model, &other, now_ms);
 }
@@ -180,7 +187,7 @@ should_move(struct schedule *schedule, const struct ticket *ticket,
 	struct route_search search;
 	int64_t since_ms;
 
-	if (ticket_is_pinned(ticket) || !replay_may_move(ticket) ||
+	if (ticket_is_pinned(ticket) || !replay_may_move(ticket, now_ms) ||
 	    ticket->retry.tries == ARRAY_SIZE(ticket->retry.tried))
 		return false;
 	if (route_is_hung(route))
@@ -209,6 +216,35 @@ should_move(struct schedule *schedule, const struct ticket *ticket,
 }
 
 /*
+ * Return whether a response on a hung route may go on waiting for it.  Ollama
+ * can neither unload the model nor load another while the request is open.
+ */
+static bool
+has_grace(const struct schedule *schedule, const struct sched_route *route,
+    int64_t now_ms)
+{
+	const struct backend *backend = route->backend;
+
+	return route->in_service && !route->asleep &&
+	    !route->in_remote_cluster && !backend->replay.is_repairing &&
+	    backend->server.in_flight <= route->in_flight &&
+	    now_ms - route_find_hang_ms(route) < schedule->options.outage_ms;
+}
+
+static enum ticket_action
+check_stalled(struct schedule *schedule, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	if (!has_grace(schedule, ticket->route, now_ms))
+		return TICKET_INTERRUPT;
+	return !ticket_is_pinned(ticket) && replay_may_move(ticket, now_ms) &&
+	    !schedule->options.once &&
+	    ticket->retry.tries < ARRAY_SIZE(ticket->retry.tried) &&
+	    search_elsewhere(schedule, ticket, now_ms).has_healthy ?
+	    TICKET_MOVE : TICKET_KEEP;
+}
+
+/*
  * A pinned request is normally ended by the router that sent it.  On a hung
  * model it is ended here too, because Ollama cannot unload a model while a
  * request for it is open.
@@ -223,9 +259,15 @@ should_refuse(const struct ticket *ticket, int64_t now_ms)
 	/* A draining route suits no request, but still finishes its own. */
 	if (route->in_service && !route_hangs_for(route, ticket, now_ms))
 		return false;
-	return !ticket_is_pinned(ticket) && (!replay_may_move(ticket) ?
-	    route_hangs_for(route, ticket, now_ms) :
-	    ticket_is_in_vain(route->model, ticket, now_ms));
+	if (ticket_is_pinned(ticket))
+		return false;
+	if (!replay_may_move(ticket, now_ms))
+		return route_hangs_for(route, ticket, now_ms);
+	/* A suspect may be forbidden to use the replicas that work. */
+	return ticket_is_in_vain(route->model, ticket, now_ms) ||
+	    (now_ms - ticket->requested_ms >= HUNG_MS &&
+	    route_hangs_for(route, ticket, now_ms) &&
+	    replay_judge(ticket, TICKET_MOVED, now_ms) == REPLAY_HANG);
 }
 
 enum ticket_action
@@ -239,12 +281,16 @@ ticket_check(struct schedule *schedule, const struct ticket *ticket,
 	now_ms = schedule_now(schedule, now_ms);
 	if (responded && (model_hangs(route, ticket, now_ms) ||
 	    backend_is_hung(route->backend, now_ms)))
-		return TICKET_INTERRUPT;
+		return check_stalled(schedule, ticket, now_ms);
 	if (responded || ticket->attempt.began)
 		return TICKET_KEEP;
 	if (should_move(schedule, ticket, now_ms))
 		return TICKET_MOVE;
-	return should_refuse(ticket, now_ms) ? TICKET_REFUSE : TICKET_KEEP;
+	if (!should_refuse(ticket, now_ms))
+		return TICKET_KEEP;
+	/* Any request but a suspect can wait in the router instead. */
+	return replay_judge(ticket, TICKET_HUNG, now_ms) == REPLAY_HANG &&
+	    has_grace(schedule, route, now_ms) ? TICKET_KEEP : TICKET_REFUSE;
 }
 
 enum ticket_state

@@ -253,13 +253,30 @@ enum replay_harm {
 	REPLAY_HANG
 };
 
-/* Note the place of an attempt that the route has just counted in flight. */
-void	replay_begin(struct ticket *ticket, const struct sched_route *route);
+/* Return when the route was found to hang, or 0 if it does not. */
+int64_t	route_find_hang_ms(const struct sched_route *route);
+/* Note an attempt, before the route counts it in flight. */
+void	replay_begin(struct ticket *ticket, struct sched_route *route,
+	    int64_t now_ms);
 /* Judge a running ticket's attempt, which has ended with this outcome. */
 enum replay_harm replay_judge(const struct ticket *ticket,
-	    enum ticket_outcome outcome);
-/* Add that result to the failures of a ticket that still has its route. */
-void	replay_charge(struct ticket *ticket, enum replay_harm harm);
+	    enum ticket_outcome outcome, int64_t now_ms);
+/* Return what the failures of a running ticket would be after that harm. */
+struct ticket_failures replay_add_harm(const struct ticket *ticket,
+	    enum replay_harm harm);
+/* Charge the harm, before the route ceases to count the attempt. */
+void	replay_end(struct ticket *ticket, enum ticket_outcome outcome,
+	    enum replay_harm harm, int64_t now_ms);
+/* Return whether a ticket with failures.hung_on must avoid the route. */
+bool	replay_is_forbidden(const struct ticket *ticket,
+	    const struct sched_route *route);
+/*
+ * Return whether a suspect must wait until another has left the backend, so
+ * that a second failure convicts only one of them.
+ */
+bool	replay_awaits_turn(const struct schedule *schedule,
+	    const struct ticket *ticket, const struct sched_route *route,
+	    int64_t now_ms);
 /*
  * Count a waiting ticket's crash as a hang if the table now shows one.  A peer
  * can end a hung stream before this router knows of the hang.
@@ -271,7 +288,11 @@ void	replay_avoid_crashed(struct schedule *schedule,
 	    const struct sched_model *model, struct ticket *ticket,
 	    int64_t now_ms);
 /* Return whether a running ticket could be replayed after TICKET_MOVED. */
-bool	replay_may_move(const struct ticket *ticket);
+bool	replay_may_move(const struct ticket *ticket, int64_t now_ms);
+
+/* ticket_end.c: keep a partial response to replicas like the failed one. */
+void	ticket_require_weights(struct ticket *ticket,
+	    const struct sched_route *failed);
 
 /* outage.c */
 

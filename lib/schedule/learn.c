@@ -73,8 +73,8 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	share_time(route, now_ms);
 	ticket->attempt.share_ms = route->prompts.share_ms;
 	eviction_given(route, ticket, now_ms);
+	replay_begin(ticket, route, now_ms);
 	count_in_flight(route, 1);
-	replay_begin(ticket, route);
 	route->stats.requests++;
 	backend->requests++;
 	if (route->in_flight > 1)

@@ -223,6 +223,7 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 		return TICKET_RUNS;
 	if (is_back && !yields && now_ms >= outage->paused_ms) {
 		outage_count_wait(ticket, now_ms);
+		outage->has_seen_return = true;
 		return TICKET_RUNS;
 	}
 	if (yields && now_ms >= outage->until_ms)
@@ -283,6 +284,29 @@ find_wait_end(const struct schedule *schedule, const struct ticket *ticket,
 	return result->refusal == TICKET_NO_BACKEND ? now_ms + outage_ms : 0;
 }
 
+/*
+ * A request that has outlasted one outage and meets a second waits for that
+ * too.  A server that keeps failing does not extend the wait any further.
+ */
+static int64_t
+renew_wait(const struct schedule *schedule, struct ticket *ticket,
+    const struct outage_survey *survey, int64_t now_ms)
+{
+	struct ticket_outage *outage = &ticket->outage;
+	int64_t outage_ms = schedule->options.outage_ms, age_ms;
+
+	if (outage->until_ms == 0 || outage->is_renewed ||
+	    !outage->has_seen_return || survey->lost == NULL)
+		return 0;
+	age_ms = absence_ms(survey->lost, now_ms);
+	/* An outdated table makes the first outage look like two. */
+	if (age_ms >= outage_ms ||
+	    now_ms - age_ms < outage->until_ms - outage_ms + NOTICE_MS)
+		return 0;
+	outage->is_renewed = true;
+	return now_ms - age_ms + outage_ms;
+}
+
 /* Return whether the client's previous try has already waited in vain. */
 static bool
 has_waited_before(const struct schedule *schedule, const struct ticket *ticket,
@@ -302,7 +326,7 @@ ticket_await(struct schedule *schedule, struct ticket *ticket,
 	struct ticket_outage *outage = &ticket->outage;
 	bool has_failed = outage->is_broken || outage->is_unreached;
 	struct outage_survey survey;
-	int64_t until_ms;
+	int64_t until_ms, renewed_ms;
 
 	now_ms = schedule_now(schedule, now_ms);
 	if (model == NULL || schedule->options.outage_ms == 0 ||
@@ -314,6 +338,8 @@ ticket_await(struct schedule *schedule, struct ticket *ticket,
 	survey = survey_routes(model, ticket, now_ms);
 	if (has_waited_before(schedule, ticket, &survey, now_ms))
 		return TICKET_ENDED;
+	renewed_ms = renew_wait(schedule, ticket, &survey, now_ms);
+	until_ms = MAX(until_ms, renewed_ms);
 	/*
 	 * Do not wait if the time is up, if no backend is expected back, or if
 	 * only the retry budget has kept the request from an untried replica.

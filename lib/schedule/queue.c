@@ -46,7 +46,7 @@ bool
 ticket_is_restricted(const struct ticket *ticket)
 {
 	return ticket->pin_node != NULL || ticket->pin_backend != NULL ||
-	    ticket->retry.tries > 0 || ticket->failures.hung_on != 0 ||
+	    ticket->retry.tries > 0 || ticket->failures.count > 0 ||
 	    ticket->local_only || ticket->outage.until_ms != 0;
 }
 

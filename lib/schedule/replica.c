@@ -128,7 +128,7 @@ check_replica(const struct sched_route *route, const struct ticket *ticket,
 		return REPLICA_NOT_REQUESTED;
 	if ((route->kind & ticket->kinds) == 0)
 		return REPLICA_OTHER_API;
-	if (ticket->failures.hung_on == route->id)
+	if (ticket->failures.hung_on != 0 && replay_is_forbidden(ticket, route))
 		return REPLICA_TRIED;
 	for (i = 0; as_is && i < ticket->retry.tries; i++)
 		if (ticket->retry.tried[i] == route->id)

@@ -160,6 +160,12 @@ check_pause(struct scan *scan, struct sched_route *route)
 		    !route->in_remote_cluster ? HOLD_REFUSALS : HOLD_SLOTS;
 		return true;
 	}
+	if (scan->ticket->failures.count > 0 && replay_awaits_turn(
+	    scan->schedule, scan->ticket, route, scan->now_ms)) {
+		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);
+		scan->search->hold = HOLD_REPLAY;
+		return true;
+	}
 	if (may_be_evicted(route, scan->ticket, scan->now_ms) &&
 	    !ticket_is_pinned(scan->ticket)) {
 		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);

@@ -34,6 +34,14 @@ struct backend_loader {
 	uint16_t models_max;
 };
 
+/* See replay.c. */
+struct backend_replay {
+	/* When the table began to show a suspended process, or 0. */
+	int64_t		suspended_ms;
+	uint16_t	running;	/* the suspects among its requests */
+	bool		is_hosted, is_repairing, is_repairable;
+};
+
 struct backend {
 	char		node[SCHEDULE_NAME_BYTES];
 	char		name[SCHEDULE_NAME_BYTES];
@@ -82,7 +90,6 @@ struct backend {
 	bool		restarted;
 	bool		unhealthy;
 	bool		doubtful;	/* a canary failed, cause unknown */
-	bool		has_unhung;	/* one of its models is not hung */
 	/* When one of its models was last seen hung. */
 	int64_t		verdict_ms;
 	bool		silent;		/* copied from the cluster table */
@@ -101,6 +108,7 @@ struct backend {
 	bool		recovers;	/* just became healthy again */
 	/* When the backend became unhealthy, or 0. */
 	int64_t		ailing_ms;
+	struct backend_replay replay;
 };
 
 /* Why requests wait in the router; holds.def has the texts. */
@@ -284,8 +292,15 @@ struct route_stats {
 	uint64_t	requests, failures, tokens;
 	struct excuse	excuse;		/* the latest series of failures */
 	struct histogram *ttft, *tpot;	/* NULL until the first sample */
+};
+
+/* What tells the suspects of a failure from other requests; see replay.c. */
+struct route_replay {
 	/* Attempts that have ended without a failure of the server. */
 	uint64_t	finished;
+	int64_t		busy_ms;	/* when it last ceased to be idle */
+	int64_t		shared_ms;	/* when a suspect last left others */
+	uint16_t	late, non_streaming;	/* of the running attempts */
 };
 
 struct sched_route {
@@ -348,6 +363,7 @@ struct sched_route {
 	int64_t		answered_ms;	/* time of the last response byte */
 	/* When the model was judged hung, or 0 if it is not hung. */
 	int64_t		hung_ms;
+	struct route_replay replay;
 	struct sense	sense;
 	struct evidence	evidence;
 	struct blame	*blame;		/* NULL before the first success */

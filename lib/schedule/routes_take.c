@@ -69,7 +69,6 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 	   models, or about that model after its repair. */
 	backend->doubtful = given->doubtful && (backend->verdict_ms == 0 ||
 	    given->doubt_ms > backend->verdict_ms);
-	backend->has_unhung = false;
 	backend->silent = given->silent;
 	if (backend->hang == SCHEDULE_HANGS_NOT)
 		backend->found_ms = now_ms;
@@ -99,6 +98,13 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 	backend->waiting = given->waiting;
 	backend->memory_free = given->memory_free;
 	backend->canary_ms = given->canary_ms;
+	if (!given->suspended)
+		backend->replay.suspended_ms = 0;
+	else if (backend->replay.suspended_ms == 0)
+		backend->replay.suspended_ms = now_ms;
+	backend->replay.is_hosted = given->hosted;
+	backend->replay.is_repairing = given->repairing;
+	backend->replay.is_repairable = given->repairable;
 }
 
 /*
@@ -187,7 +193,6 @@ update_verdict(struct sched_route *route, bool hung, int64_t now_ms)
 			route->hung_ms = now_ms;
 		return;
 	}
-	route->backend->has_unhung = true;
 	if (route->hung_ms == 0)
 		return;
 	route->hung_ms = 0;

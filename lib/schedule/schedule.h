@@ -37,6 +37,7 @@
 #include "schedule/histogram.h"
 #include "schedule/limit.h"
 #include "schedule/order.h"
+#include "schedule/prompt_marks.h"
 #include "schedule/table.h"
 
 #define SCHEDULE_MODEL_BYTES	MODEL_ID_BYTES
@@ -215,18 +216,6 @@ struct ticket_error {
 	bool	is_crash;	/* the model's process has died */
 };
 
-/*
- * Hashes of the first 1, 1.5, 2, 3, 4, 6 and so on KiB of a prompt, which show
- * how much of it equals an earlier one.
- */
-#define PROMPT_MARKS		21
-#define PROMPT_MARK_BYTES(i)	((i) % 2 == 0 ? 1024u << (i) / 2 : \
-				    1536u << (i) / 2)
-struct prompt_marks {
-	uint32_t	count;
-	uint32_t	hashes[PROMPT_MARKS];
-};
-
 /* What a request may occupy of a shared context; see pool.h. */
 struct ticket_size {
 	/*
@@ -274,7 +263,9 @@ struct ticket_report {
  */
 struct ticket_failures {
 	uint64_t		 crashed_on, hung_on;	/* backend IDs, or 0 */
+	int64_t			 output_ms;	/* the last one of hung_on */
 	unsigned int		 count;
+	bool			 was_alone;	/* the only suspect */
 };
 
 /* The scheduler's decision, which the caller may read. */
@@ -351,7 +342,7 @@ struct ticket_attempt {
 	uint64_t		 owed_tokens;
 	/* Tokens sent to the route since the chat's previous turn, or 0. */
 	uint64_t		 distance;
-	/* It waits for a slot until route_stats.finished has this value. */
+	/* It waits for a slot until route_replay.finished has this value. */
 	uint64_t		 runs_at;
 	uint32_t		 hit_tokens;	/* predicted to be cached */
 	uint32_t		 reserved;	/* tokens; see pool.h */
@@ -363,6 +354,8 @@ struct ticket_attempt {
 	bool			 overlaps;	/* sent behind other prompts */
 	/* The request may be waiting behind one of unknown duration. */
 	bool			 behind;
+	bool			 is_late;	/* sent during a hang */
+	bool			 is_replay;	/* sent as a suspect */
 };
 
 /* The attempts that have failed. */
@@ -391,6 +384,7 @@ struct ticket_outage {
 	bool			 is_unreached, is_broken;
 	/* The retry last waited for another model, and not for the backend. */
 	bool			 has_yielded;
+	bool			 has_seen_return, is_renewed;
 	/* The model's counters get these if ticket_await() does not follow. */
 	bool			 is_refused, has_failed;
 };
@@ -601,8 +595,8 @@ void	ticket_goes_on(struct schedule *schedule, struct ticket *ticket,
 	    int64_t now_ms);
 /*
  * Check whether a request should keep waiting for its backend.  If "responded"
- * is set, because the client has received part of a response, the result is
- * TICKET_KEEP or TICKET_INTERRUPT.  Otherwise it is never TICKET_INTERRUPT.
+ * is set, because the client has received part of a response, TICKET_INTERRUPT
+ * replaces TICKET_REFUSE, and TICKET_MOVE applies only if it can be resumed.
  */
 enum ticket_action ticket_check(struct schedule *schedule,
 	    const struct ticket *ticket, bool responded, int64_t now_ms);

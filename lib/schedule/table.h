@@ -87,6 +87,8 @@ struct schedule_backend {
 	 */
 	bool		unhealthy;
 	enum schedule_hang hang;
+	/* These are the backend table's columns of the same names. */
+	bool		hosted, suspended, repairing, repairable;
 	unsigned int	slots;		/* 0 if unknown */
 	/* A request that needs a load holds up those for the loaded models. */
 	bool		loads_in_order;

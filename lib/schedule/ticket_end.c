@@ -45,8 +45,8 @@ was_refused_at_once(const struct ticket *ticket,
  * Resuming requires the same weights, but not the same server version.  An
  * Ollama with less context would drop messages that the first server has seen.
  */
-static void
-require_weights(struct ticket *ticket, const struct sched_route *failed)
+void
+ticket_require_weights(struct ticket *ticket, const struct sched_route *failed)
 {
 	if (!weights_are_set(&ticket->needs.like))
 		ticket->needs.like = failed->replica.identity;
@@ -64,7 +64,7 @@ may_resume(const struct schedule *schedule, struct ticket *ticket,
 {
 	if (ticket_is_pinned(ticket) || schedule->options.once)
 		return false;
-	require_weights(ticket, failed);
+	ticket_require_weights(ticket, failed);
 	ticket->retry.tried[0] = failed->id;
 	ticket->retry.tries = 1;
 	ticket->retry.refused_by = 0;
@@ -193,7 +193,7 @@ end_crowded(struct schedule *schedule, struct ticket *ticket,
 	enum ticket_state state = TICKET_ENDED;
 
 	if (ticket->report.resumes && ticket->attempt.began)
-		require_weights(ticket, route);
+		ticket_require_weights(ticket, route);
 	/* The client's own router retries a forwarded request. */
 	if (again && !schedule->options.once && !ticket->forwarded &&
 	    ticket->retry.exhaustions < POOL_EXHAUSTIONS_MAX)
@@ -211,12 +211,12 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 	struct sched_route *route = ticket->route;
 	struct sched_model *model = route->model;
 	enum ticket_state state = TICKET_ENDED;
-	enum replay_harm harm = replay_judge(ticket, outcome);
+	enum replay_harm harm = replay_judge(ticket, outcome, now_ms);
 	bool failed = outcome == TICKET_UNREACHED || outcome == TICKET_MOVED ||
 	    outcome == TICKET_SKIPPED || outcome == TICKET_FAILED;
 	float weight;
 
-	replay_charge(ticket, harm);
+	replay_end(ticket, outcome, harm, now_ms);
 	replica_learn(ticket);
 	ticket_release(schedule, ticket, outcome, tokens, now_ms);
 	/* A model that cannot be loaded is not worth waiting for. */

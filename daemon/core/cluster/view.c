@@ -9,6 +9,7 @@
 #include "config/backend_kind.h"
 #include "core/cluster/cluster.h"
 #include "core/cluster/subscription.h"
+#include "core/heal/policies.h"
 #include "core/publish/publish.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
@@ -244,6 +245,16 @@ mark_asleep(enum drover_core_table table, void *row)
 		    DROVER_MODEL_STATE_STORED;
 }
 
+static void
+adjust_backend(const struct cluster *cluster, struct drover_backend_row *row)
+{
+	const struct cluster_state *state = shared_current(cluster->shared);
+
+	row_of_curb(row, cluster->shared);
+	row->repairable = state != NULL && policies_repair_at_once(
+	    cluster->config, state, row, shared_time_ms(cluster->shared));
+}
+
 struct reported_rows {
 	const struct cluster	*cluster;
 	const char		*node;
@@ -273,7 +284,7 @@ filter_reported_row(void *context, enum drover_core_table table, void *row)
 	if (table == DROVER_TABLE_NODE)
 		adjust_node(reported->cluster, row);
 	if (table == DROVER_TABLE_BACKEND)
-		row_of_curb(row, reported->cluster->shared);
+		adjust_backend(reported->cluster, row);
 	if (asleep)
 		mark_asleep(table, row);
 	else if (reported->state != DROVER_NODE_STATE_UP)
@@ -440,12 +451,14 @@ adjust_own_backend(const struct cluster *cluster,
 	    find_own_row_in_view(cluster, DROVER_TABLE_BACKEND, row->name) :
 	    NULL;
 
-	row_of_curb(row, cluster->shared);
+	adjust_backend(cluster, row);
 	if (shown == NULL)
 		return;
 	row->quarantined = shown->quarantined;
 	row->allowed = shown->allowed;
 	row->restarting = shown->restarting;
+	row->repairing = shown->repairing;
+	row->repairable = shown->repairable;
 }
 
 /* A node without the log learns of a mark from the member's view. */

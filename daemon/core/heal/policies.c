@@ -3,13 +3,20 @@
 
 #include <string.h>
 
+#include <drover/rows.h>
+
 #include "config/knob.h"
 #include "core/plan/history.h"
 #include "core/plan/planner.h"
 #include "core/plan/planner_parts.h"
 #include "core/plan/strategies/ops.h"
 #include "detect/fault.h"
+#include "rules/guard.h"
 #include "rules/plan_work.h"
+#include "rules/target.h"
+
+/* The confidence of a hang in which the server is idle. */
+#define HANG_CONFIDENCE_PPM	950000
 
 #define SETTING(name)							\
 	offsetof(struct config, name), #name " is false"
@@ -276,6 +283,54 @@ policies_is_early(const struct config *config,
 			return true;
 	}
 	return false;
+}
+
+/* Return whether the configuration lets a hung server restart unattended. */
+static bool
+restarts_at_once(const struct config *config)
+{
+	const struct strategy *restart =
+	    strategy_find(STRATEGY_BACKEND_RESTART);
+	struct policy policy = policies_find(config, "backend.stuck");
+	struct row_fault fault = { .class = FAULT_BACKEND_STUCK,
+		.confidence_ppm = HANG_CONFIDENCE_PPM };
+	struct risk_case untried = { .base = restart->risk };
+
+	return mode_of(&policy, risk_of(&untried).points,
+	    fault.confidence_ppm) == PLAN_MODE_AUTO &&
+	    policy_allows(&policy, restart->name) &&
+	    !policies_ignore(config, &fault) &&
+	    config->fault_tolerance.self_healing.service_restart &&
+	    config->fault_tolerance.self_healing.healing_interval_ms == 0;
+}
+
+bool
+policies_repair_at_once(const struct config *config,
+    const struct cluster_state *state, const struct drover_backend_row *row,
+    int64_t now_ms)
+{
+	const struct row_plan *plan;
+	const struct row_hold *hold;
+	char target[TARGET_BYTES];
+	int attempts = 0;
+
+	if ((row->repair != DROVER_REPAIR_COMMAND &&
+	    row->repair != DROVER_REPAIR_UNIT &&
+	    row->repair != DROVER_REPAIR_HOOK &&
+	    row->repair != DROVER_REPAIR_CONTAINER) ||
+	    !restarts_at_once(config))
+		return false;
+	target_of_backend(target, row->node, row->name);
+	STATE_EACH(hold, state, HOLD)
+		if (hold->until_ms > now_ms &&
+		    target_is_held(hold->scope, row->node, target))
+			return false;
+	STATE_EACH(plan, state, PLAN)
+		attempts += now_ms - plan->start_ms < GUARD_ATTEMPTS_MS &&
+		    plan_is_attempt_for(state, plan, FAULT_BACKEND_STUCK,
+		    target, "");
+	/* One repair must remain for a failure that drover has not risked. */
+	return attempts + 1 < GUARD_ATTEMPTS_MAX;
 }
 
 bool

@@ -57,6 +57,14 @@ int64_t	policies_learning_ms(const struct config *config);
 bool	policies_is_early(const struct config *config,
 	    const struct cluster_state *state, const struct row_fault *fault,
 	    int64_t now_ms);
+/*
+ * Predict whether a hang of the backend would be repaired without an operator
+ * or a delay, and another failure after that.
+ */
+struct drover_backend_row;
+bool	policies_repair_at_once(const struct config *config,
+	    const struct cluster_state *state,
+	    const struct drover_backend_row *row, int64_t now_ms);
 
 /* repair.c: names what starts each local backend, for the row of its node. */
 

@@ -84,3 +84,16 @@ restarting_holds_requests(const struct cluster_state *state, const char *node,
 			return true;
 	return false;
 }
+
+bool
+restarting_has_begun(const struct cluster_state *state, const char *target)
+{
+	const struct row_plan *plan;
+
+	STATE_EACH(plan, state, PLAN)
+		if (plan->state == PLAN_STATE_RUNNING &&
+		    !strategy_has(plan->strategy, TRAIT_WAITS) &&
+		    strcmp(plan->target, target) == 0)
+			return true;
+	return false;
+}

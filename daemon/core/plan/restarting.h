@@ -14,5 +14,8 @@
  */
 bool	restarting_holds_requests(const struct cluster_state *state,
 	    const char *node, const char *target, bool is_up, int64_t now_ms);
+/* Return true if a plan is acting on the target, and not merely watching it. */
+bool	restarting_has_begun(const struct cluster_state *state,
+	    const char *target);
 
 #endif

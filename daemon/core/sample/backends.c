@@ -473,6 +473,7 @@ sample_processes(struct backend_entry *entry, struct work_round *round,
 	    entry->work.memory_limit_used;
 	status->value[BACKEND_METRIC_files_limit_used] =
 	    entry->work.files_limit_used;
+	status->is_suspended = entry->report.stopped_pids[0] != '\0';
 	/*
 	 * If only one of several runners is stopped, it is detected as an idle
 	 * engine instead.

@@ -38,6 +38,7 @@ row_of_backend(struct drover_backend_row *row,
 	row->canary_ended = status->canary_wall_ns;
 	row->allowed = 100;
 	row->hosted = status->hosted;
+	row->suspended = status->is_suspended;
 	row->marked = backend_is_marked(status);
 	/* With several models, each has a server with its own options. */
 	row->context_shared = status->model_count == 1 &&

@@ -118,6 +118,7 @@ row_of_curb(struct drover_backend_row *row, const struct shared *shared)
 	row->restarting = state != NULL && restarting_holds_requests(state,
 	    row->node, target, row->state == DROVER_BACKEND_STATE_UP,
 	    shared_time_ms(shared));
+	row->repairing = state != NULL && restarting_has_begun(state, target);
 }
 
 void

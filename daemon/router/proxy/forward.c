@@ -346,12 +346,16 @@ static bool
 is_stalled(struct forward *forward, uint64_t stalled_ms)
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	bool started = forward->request->started;
+	enum ticket_action action;
 
-	return stalled_ms >= HANG_CHECK_MS && !forward->direct &&
-	    !forward->paused && (forward->request->started ||
-	    forward->tail_bytes > 0) && DISPATCH_LOCKED(dispatch,
-	    ticket_check(dispatch->schedule, forward->ticket, true,
-	    dispatch_now_ms()) == TICKET_INTERRUPT);
+	if (stalled_ms < HANG_CHECK_MS || forward->direct || forward->paused ||
+	    (!started && forward->tail_bytes == 0))
+		return false;
+	action = DISPATCH_LOCKED(dispatch, ticket_check(dispatch->schedule,
+	    forward->ticket, true, dispatch_now_ms()));
+	return action == TICKET_INTERRUPT || (action == TICKET_MOVE &&
+	    (!started || forward_can_resume(forward)));
 }
 
 /*

@@ -245,6 +245,8 @@ const char *forward_resume_rest(struct forward *forward, size_t *length);
  */
 bool	forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	    const char *why);
+/* Predict that result, and leave the response as it is. */
+bool	forward_can_resume(const struct forward *forward);
 /*
  * At the end of a stream, resume it if it is incomplete.  Returns false if it
  * is complete or cannot be resumed.

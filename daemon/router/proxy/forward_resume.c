@@ -86,6 +86,22 @@ get_original(const struct forward *forward)
 	    (struct json_part){ resume->body, resume->body_bytes };
 }
 
+/* Only backends of the same kind are candidates. */
+static bool
+has_record(const struct forward *forward)
+{
+	return forward->resume != NULL && forward->request->started &&
+	    (forward->kind != SCHEDULE_OLLAMA ||
+	    resume_is_supported(forward->resume, forward->request->server));
+}
+
+bool
+forward_can_resume(const struct forward *forward)
+{
+	return has_record(forward) &&
+	    resume_is_possible(forward->resume, get_original(forward));
+}
+
 bool
 forward_resume(struct forward *forward, enum ticket_outcome outcome,
     const char *why)
@@ -95,10 +111,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	size_t length;
 	char *text;
 
-	/* Only backends of the same kind are candidates. */
-	if (resume == NULL || !request->started ||
-	    (forward->kind == SCHEDULE_OLLAMA &&
-	    !resume_is_supported(resume, request->server)))
+	if (!has_record(forward))
 		return false;
 	text = resume_request(resume, get_original(forward), &length);
 	if (text == NULL)

@@ -180,7 +180,7 @@ def measure_outage(name, is_busy, delay_s, tail_s):
     lost = [one.error for one in requests if not one.is_served()]
     return {"seconds": served_at and served_at - began,
             "sent": len(requests), "lost": lost,
-            "running_served": running and running.is_served()}
+            "failure": name, "running_served": running and running.is_served()}
 
 
 def choose_trial(seed, number, failures):
@@ -246,8 +246,15 @@ def report():
     print_losses("longer outages",
                  [one for one in outages if one not in short])
     print(f"running requests completed: {sum(running)} of {len(running)}")
+    # The only suspect of a hang is never replayed on the same server.
+    innocent = [one["running_served"] for one in outages
+                if one["running_served"] is not None and
+                one["failure"] != "hung-runner"]
+    print("without the only suspects of hangs:",
+          f"{sum(innocent)} of {len(innocent)}")
     return 100 * repaired >= 95 * len(trials) and \
-        statistics.mean(times) < MEAN_GOAL_S
+        statistics.mean(times) < MEAN_GOAL_S and all(innocent) and \
+        not any(one["lost"] for one in short)
 
 
 if __name__ == "__main__":

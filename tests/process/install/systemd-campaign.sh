@@ -42,4 +42,4 @@ for worker in "${workers[@]}"; do
 	wait "$worker" || fail "cannot set up a trial"
 done
 cat "$work"/trial-*.json | python3 "$helper" report ||
-    fail "too few failures were repaired, or too slowly"
+    fail "requests were lost, or repairs were too few or too slow"

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <drover/rows.h>
+
 #include "core/heal/policies.h"
 #include "core/plan/planner.h"
 #include "detect/fault.h"
@@ -300,7 +302,50 @@ restart_commands_are_listed_without_secrets(void)
 	}
 }
 
+static bool
+is_repairable(const char *yaml, enum drover_repair repair, int64_t repairs)
+{
+	struct drover_backend_row row = { .node = "n1", .name = "a",
+		.repair = (uint8_t)repair };
+	struct cluster_state *state = state_new();
+	struct config *config = load(yaml);
+	bool result;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(state);
+	for (int64_t id = 1; id <= repairs; id++)
+		CU_ASSERT_EQUAL(state_put(state, ROW_TABLE_PLAN,
+		    &(struct row_plan){ .id = id, .fault = id, .start_ms = 1,
+		    .class = FAULT_BACKEND_STUCK, .target = "n1/a",
+		    .strategy = STRATEGY_BACKEND_RESTART }), 0);
+	result = policies_repair_at_once(config, state, &row, 2);
+	state_drop(state);
+	config_free(config);
+	return result;
+}
+
+#define POLICY(rest)	"policies: [{name: p, class: 'backend.*', " rest "}]\n"
+
+static void
+hang_is_risked_only_with_repairs_to_spare(void)
+{
+	static const char *const others[] = { "{}", POLICY("stage: veto"),
+		POLICY("stage: auto, auto_below: 5"),
+		POLICY("stage: auto, allow: watch"),
+		POLICY("stage: auto") "fault_tolerance: "
+		    "{self_healing: {service_restart: false}}" };
+	const char *automatic = POLICY("stage: auto");
+
+	CU_ASSERT_TRUE(is_repairable(automatic, DROVER_REPAIR_UNIT, 1));
+	CU_ASSERT_FALSE(is_repairable(automatic, DROVER_REPAIR_UNIT, 2));
+	CU_ASSERT_FALSE(is_repairable(automatic, DROVER_REPAIR_NONE, 0));
+	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+		CU_ASSERT_FALSE(is_repairable(others[i], DROVER_REPAIR_UNIT,
+		    0));
+}
+
 static const struct suite_test tests[] = {
+	{ "a hang is risked only with repairs to spare",
+	    hang_is_risked_only_with_repairs_to_spare },
 	{ "restart commands are listed without secrets",
 	    restart_commands_are_listed_without_secrets },
 	{ "anomalies alone are not healed", anomalies_alone_not_healed },

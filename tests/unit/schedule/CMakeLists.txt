@@ -54,4 +54,5 @@ drover_unit_test(schedule-conditions SOURCES conditions/scene.c
 drover_unit_test(schedule-pool SOURCES pool.c LIBS schedule-bed)
 drover_unit_test(schedule-excuse SOURCES excuse.c LIBS schedule-bed)
 drover_unit_test(schedule-replay SOURCES replay.c LIBS schedule-bed)
+drover_unit_test(schedule-suspects SOURCES suspects.c LIBS schedule-bed)
 drover_unit_test(schedule-outage SOURCES outage.c LIBS schedule-bed)

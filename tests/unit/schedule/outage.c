@@ -549,11 +549,10 @@ hung_model_is_awaited_until_repair(void)
 	bed.now_ms += 15000;
 	bed.models[0].hung = true;
 	bed_take(&bed);
-	(void)bed_ask(&bed, &ticket);
-	bed.now_ms += 15000;
-	CU_ASSERT_TRUE(bed_refuses(&bed, &ticket));
-	CU_ASSERT_EQUAL(fail_and_await(&bed, &ticket, TICKET_HUNG),
-	    TICKET_WAITS);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_WAITS);
+	CU_ASSERT_PTR_EQUAL(run_for(&bed, 15000), &ticket);
+	CU_ASSERT_EQUAL(ticket.result.attempts, 0);
+	CU_ASSERT_EQUAL(await(&bed, &ticket), TICKET_WAITS);
 	CU_ASSERT_PTR_NULL(run_for(&bed, 20000));
 	bed.models[0].hung = false;
 	bed_take(&bed);
@@ -564,6 +563,28 @@ hung_model_is_awaited_until_repair(void)
 	CU_ASSERT_PTR_EQUAL(run_for(&bed, 1000), &ticket);
 	CU_ASSERT_EQUAL(ticket.state, TICKET_RUNS);
 	bed_end(&bed, &ticket, TICKET_DONE, false);
+	bed_free(&bed);
+}
+
+static void
+second_outage_renews_wait_once(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	make_bed(&bed, 1);
+	set_outlook(&bed, SCHEDULE_LOST);
+	CU_ASSERT_EQUAL(ask_and_await(&bed, &ticket), TICKET_WAITS);
+	CU_ASSERT_PTR_NULL(run_for(&bed, 30000));
+	for (int outage = 2; outage <= 3; outage++) {
+		set_outlook(&bed, SCHEDULE_PRESENT);
+		CU_ASSERT_PTR_EQUAL(run_for(&bed, 0), &ticket);
+		set_outlook(&bed, SCHEDULE_LOST);
+		CU_ASSERT_EQUAL(fail_and_await(&bed, &ticket, TICKET_UNREACHED),
+		    TICKET_WAITS);
+		CU_ASSERT_EQUAL(run_for(&bed, 30000) == NULL, outage == 2);
+	}
+	CU_ASSERT_EQUAL(await(&bed, &ticket), TICKET_ENDED);
 	bed_free(&bed);
 }
 
@@ -676,6 +697,8 @@ static const struct suite_test tests[] = {
 	{ "the retry budget is not bypassed", retry_budget_is_not_bypassed },
 	{ "an unexplained failure is awaited briefly",
 	    unexplained_failure_is_awaited_briefly },
+	{ "a second outage renews the wait, but a third does not",
+	    second_outage_renews_wait_once },
 	{ "a hung model is awaited until its repair",
 	    hung_model_is_awaited_until_repair },
 	{ "an open port does not end the wait", open_port_does_not_end_wait },

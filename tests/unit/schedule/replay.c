@@ -80,6 +80,8 @@ request_sent_to_hung_server_spends_nothing(void)
 		bed.backends[0].unhealthy = evidence > 0;
 		bed.backends[0].silent = evidence == 2;
 		set_hung(&bed, 0, evidence == 0);
+		/* A hung model gets only trials. */
+		bed.now_ms += evidence == 0 ? 30000 : 0;
 		CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
 		set_hung(&bed, 0, true);
 		CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_HUNG, true),
@@ -165,6 +167,9 @@ hanging_request_moves_once(void)
 	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_MOVED, true),
 	    TICKET_RUNS);
 	set_hung(&bed, index_of(&ticket), true);
+	bed.now_ms += bed.options.outage_ms - 1;
+	CU_ASSERT_FALSE(bed_moves(&bed, &ticket) || bed_refuses(&bed, &ticket));
+	bed.now_ms++;
 	CU_ASSERT_TRUE(bed_refuses(&bed, &ticket));
 	(void)bed_end(&bed, &ticket, TICKET_HUNG, true);
 	CU_ASSERT_TRUE(ticket_is_spent(&ticket));
@@ -210,6 +215,67 @@ resubmitted_request_prefers_another_server(void)
 		}
 		bed_free(&bed);
 	}
+}
+
+static void
+request_sent_into_evident_hang_spends_nothing(void)
+{
+	for (int64_t silent_ms = 1000; silent_ms <= 9000; silent_ms += 8000) {
+		struct ticket first = bed_ticket(), second = bed_ticket();
+		struct bed bed;
+
+		make_bed(&bed, 1);
+		first.prompt_tokens = 1;
+		(void)bed_ask(&bed, &first);
+		bed.now_ms += 100;
+		ticket_began(bed.schedule, &first, bed.now_ms);
+		bed.now_ms += silent_ms;
+		(void)bed_ask(&bed, &second);
+		set_hung(&bed, 0, true);
+		(void)bed_end(&bed, &second, TICKET_HUNG, true);
+		CU_ASSERT_EQUAL(second.failures.count, silent_ms == 1000);
+		(void)bed_end(&bed, &first, TICKET_FAILED, true);
+		CU_ASSERT_EQUAL(first.failures.was_alone, silent_ms != 1000);
+		bed_free(&bed);
+	}
+}
+
+/* The process may have been resumed, or belong to another model. */
+static void
+suspension_does_not_excuse_crash(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	make_bed(&bed, 1);
+	bed.backends[0].suspended = true;
+	bed_take(&bed);
+	(void)bed_ask(&bed, &ticket);
+	(void)bed_end(&bed, &ticket, TICKET_FAILED, true);
+	CU_ASSERT_EQUAL(ticket.failures.count, 1);
+	bed_free(&bed);
+}
+
+static void
+suspect_waits_for_its_turn_only_so_long(void)
+{
+	struct ticket tickets[2] = { bed_ticket(), bed_ticket() };
+	struct bed bed;
+
+	make_bed(&bed, 1);
+	tickets[0].failures.count = tickets[1].failures.count = 1;
+	CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[0]), TICKET_RUNS);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[1]), TICKET_WAITS);
+	for (int64_t ms = 1000; ms <= bed.options.outage_ms; ms += 1000) {
+		bed.now_ms += 1000;
+		ticket_goes_on(bed.schedule, &tickets[0], bed.now_ms);
+		CU_ASSERT_EQUAL(schedule_next(bed.schedule, bed.now_ms) != NULL,
+		    ms == bed.options.outage_ms);
+	}
+	CU_ASSERT_EQUAL(tickets[1].state, TICKET_RUNS);
+	for (size_t i = 0; i < 2; i++)
+		(void)bed_end(&bed, &tickets[i], TICKET_DONE, false);
+	bed_free(&bed);
 }
 
 /* What a fatal request has done, as the servers see it. */
@@ -311,6 +377,12 @@ static const struct suite_test tests[] = {
 	    attempts_without_work_spend_nothing },
 	{ "a resubmitted request prefers another server",
 	    resubmitted_request_prefers_another_server },
+	{ "a request that was sent into an evident hang spends nothing",
+	    request_sent_into_evident_hang_spends_nothing },
+	{ "a suspension does not excuse a crash",
+	    suspension_does_not_excuse_crash },
+	{ "a suspect waits for its turn only so long",
+	    suspect_waits_for_its_turn_only_so_long },
 	{ "a fatal request fails at most two servers",
 	    fatal_request_fails_at_most_two_servers },
 };

@@ -9,7 +9,7 @@ static struct bed bed;
 
 /*
  * Set up two backends that respond within 100 ms, and that read 1000 prompt
- * tokens per second.
+ * tokens per second.  The suspect of a hang may move to "b".
  */
 static void
 begin(void)
@@ -18,6 +18,8 @@ begin(void)
 	int i;
 
 	bed_make(&bed, 2);
+	bed.backends[1].repairable = true;
+	bed_take(&bed);
 	for (i = 0; i < 8; i++) {
 		ticket = bed_ticket();
 		ticket.pin_backend = i % 2 == 0 ? "a" : "b";

@@ -90,6 +90,10 @@ requests_move_at_the_verdict(void)
 	CU_ASSERT_FALSE(bed_moves(&bed, &waiting));
 	judge(0, true);
 	CU_ASSERT_TRUE(bed_interrupts(&bed, &stream));
+	/* The last working replica must be worth the risk. */
+	CU_ASSERT_FALSE(bed_moves(&bed, &waiting));
+	bed.backends[1].repairable = true;
+	bed_take(&bed);
 	CU_ASSERT_TRUE(bed_moves(&bed, &waiting));
 	CU_ASSERT_EQUAL(bed_end(&bed, &waiting, TICKET_MOVED, true),
 	    TICKET_RUNS);

@@ -104,6 +104,7 @@ static void
 silent_backend(void)
 {
 	start_request(2, 14601);
+	other->backend->replay.is_repairable = true;
 }
 
 static void
@@ -130,6 +131,7 @@ request_moves_to_healthy_backend(void)
 
 	BASELINE(TICKET_MOVE, silent_backend, action);
 	VARY(TICKET_KEEP, route->silence.received_ms++);
+	VARY(TICKET_KEEP, other->backend->replay.is_repairable = false);
 	VARY(TICKET_KEEP, other->in_flight = 2);
 	VARY(TICKET_KEEP, route->loaded = false);
 	VARY(TICKET_MOVE, route->loaded = false, ticket.retry.is_free = true);
@@ -324,11 +326,10 @@ failed_loads_cause_back_off(void)
 }
 
 static void
-hung_beside_other_model(void)
+recently_hung_model(void)
 {
 	scene_make(1);
 	route->hung_ms = NOW - 29999;
-	backend->has_unhung = true;
 }
 
 static double
@@ -340,12 +341,11 @@ is_quarantined(void)
 static void
 hung_model_gets_rare_trials(void)
 {
-	BASELINE(true, hung_beside_other_model, is_quarantined);
+	BASELINE(true, recently_hung_model, is_quarantined);
 	VARY(false, route->hung_ms--);
 	VARY(true, route->hung_ms--, route->in_flight = 1);
 	VARY(true, route->hung_ms--, route->tried_ms = NOW - 9);
 	VARY(false, route->is_local = false);
-	VARY(false, backend->has_unhung = false);
 	VARY(false, route->answered_ms = NOW);
 }
 

@@ -480,7 +480,9 @@ each_request_gets_one_costly_retry(void)
 	VARY(0, ticket.retry.used = true);
 	VARY(0, schedule->options.once = true);
 	VARY(2, ticket.retry.used = true, outcome = TICKET_UNREACHED);
-	VARY(2, ticket.retry.used = true, outcome = TICKET_MOVED);
+	VARY(0, outcome = TICKET_MOVED);
+	VARY(2, ticket.retry.used = other->backend->replay.is_repairable = true,
+	    outcome = TICKET_MOVED);
 	VARY(2, ticket.retry.used = route->half_open = true);
 	VARY(0, outcome = TICKET_LEFT);
 

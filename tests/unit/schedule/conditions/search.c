@@ -307,9 +307,9 @@ mark_only_route(bool damaged, bool hung)
 {
 	other->in_service = route->unhealthy = false;
 	route->replica.damaged = damaged;
-	route->hung_ms = hung ? NOW : 0;
+	/* A trial of the hung route is due. */
+	route->hung_ms = hung ? NOW - 30000 : 0;
 	model->hangs = hung;
-	backend->has_unhung = false;
 	avoid_refresh(route);
 }
 
