@@ -180,7 +180,12 @@ for model in hosted:api/big library/HOSTED:api/big; do
 done
 expect 404 big
 expect 403 paid hi /v1/fine_tuning/jobs
-expect '200 hosted:api/big' chain 'quota:org/First fail:second'
+# n2 skips the first model while n1's last report shows its only slot in use.
+meets_quota() {
+	expect '200 hosted:api/big' chain 'quota:org/First fail:second'
+	grep -q '^fault quota' "$work/first.log"
+}
+await "the first model to get the request" meets_quota
 traced 'org/First: quota exceeded; second: failed'
 expect '200 hosted:api/big' paid hi /api/chat
 check 200 'any(.models[]; .name == "paid:latest")' /api/tags
