@@ -329,8 +329,7 @@ policies_repair_at_once(const struct config *config,
 		attempts += now_ms - plan->start_ms < GUARD_ATTEMPTS_MS &&
 		    plan_is_attempt_for(state, plan, FAULT_BACKEND_STUCK,
 		    target, "");
-	/* One repair must remain for a failure that drover has not risked. */
-	return attempts + 1 < GUARD_ATTEMPTS_MAX;
+	return attempts < GUARD_ATTEMPTS_MAX;
 }
 
 bool

@@ -59,7 +59,7 @@ bool	policies_is_early(const struct config *config,
 	    int64_t now_ms);
 /*
  * Predict whether a hang of the backend would be repaired without an operator
- * or a delay, and another failure after that.
+ * or a delay.
  */
 struct drover_backend_row;
 bool	policies_repair_at_once(const struct config *config,

@@ -312,11 +312,15 @@ is_repairable(const char *yaml, enum drover_repair repair, int64_t repairs)
 	bool result;
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(state);
-	for (int64_t id = 1; id <= repairs; id++)
-		CU_ASSERT_EQUAL(state_put(state, ROW_TABLE_PLAN,
-		    &(struct row_plan){ .id = id, .fault = id, .start_ms = 1,
-		    .class = FAULT_BACKEND_STUCK, .target = "n1/a",
-		    .strategy = STRATEGY_BACKEND_RESTART }), 0);
+	for (int64_t id = 1; id <= repairs; id++) {
+		struct row_plan *plan = malloc(sizeof(*plan));
+
+		CU_ASSERT_PTR_NOT_NULL_FATAL(plan);
+		*plan = (struct row_plan){ .id = id, .fault = id, .start_ms = 1,
+			.class = FAULT_BACKEND_STUCK, .target = "n1/a",
+			.strategy = STRATEGY_BACKEND_RESTART };
+		CU_ASSERT_EQUAL(state_put(state, ROW_TABLE_PLAN, plan), 0);
+	}
 	result = policies_repair_at_once(config, state, &row, 2);
 	state_drop(state);
 	config_free(config);
@@ -335,8 +339,8 @@ hang_is_risked_only_with_repairs_to_spare(void)
 		    "{self_healing: {service_restart: false}}" };
 	const char *automatic = POLICY("stage: auto");
 
-	CU_ASSERT_TRUE(is_repairable(automatic, DROVER_REPAIR_UNIT, 1));
-	CU_ASSERT_FALSE(is_repairable(automatic, DROVER_REPAIR_UNIT, 2));
+	CU_ASSERT_TRUE(is_repairable(automatic, DROVER_REPAIR_UNIT, 2));
+	CU_ASSERT_FALSE(is_repairable(automatic, DROVER_REPAIR_UNIT, 3));
 	CU_ASSERT_FALSE(is_repairable(automatic, DROVER_REPAIR_NONE, 0));
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
 		CU_ASSERT_FALSE(is_repairable(others[i], DROVER_REPAIR_UNIT,
