@@ -168,10 +168,10 @@ search_elsewhere(struct schedule *schedule, const struct ticket *ticket,
 	const struct sched_route *route = ticket->route;
 	struct ticket other = *ticket;
 
-	other.failures = replay_add_harm(ticket,
-	    replay_judge(ticket, TICKET_MOVED, now_ms));
+	other.failures = ticket_foresee_move(ticket, now_ms);
 	if (ticket->attempt.began) {
 		ticket_require_weights(&other, route);
+		other.kinds = route->kind;
 		other.retry.tries = 0;
 	}
 	other.retry.tried[other.retry.tries++] = route->id;

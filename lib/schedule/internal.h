@@ -261,9 +261,6 @@ void	replay_begin(struct ticket *ticket, struct sched_route *route,
 /* Judge a running ticket's attempt, which has ended with this outcome. */
 enum replay_harm replay_judge(const struct ticket *ticket,
 	    enum ticket_outcome outcome, int64_t now_ms);
-/* Return what the failures of a running ticket would be after that harm. */
-struct ticket_failures replay_add_harm(const struct ticket *ticket,
-	    enum replay_harm harm);
 /* Charge the harm, before the route ceases to count the attempt. */
 void	replay_end(struct ticket *ticket, enum ticket_outcome outcome,
 	    enum replay_harm harm, int64_t now_ms);

@@ -222,8 +222,9 @@ outage_review(struct sched_model *model, struct ticket *ticket,
 	if (outage->held_ms == 0 && now_ms >= outage->until_ms)
 		return TICKET_RUNS;
 	if (is_back && !yields && now_ms >= outage->paused_ms) {
+		if (outage->held_ms != 0)
+			outage->returned_ms = now_ms;
 		outage_count_wait(ticket, now_ms);
-		outage->has_seen_return = true;
 		return TICKET_RUNS;
 	}
 	if (yields && now_ms >= outage->until_ms)
@@ -296,7 +297,7 @@ renew_wait(const struct schedule *schedule, struct ticket *ticket,
 	int64_t outage_ms = schedule->options.outage_ms, age_ms;
 
 	if (outage->until_ms == 0 || outage->is_renewed ||
-	    !outage->has_seen_return || survey->lost == NULL)
+	    outage->returned_ms == 0 || survey->lost == NULL)
 		return 0;
 	age_ms = absence_ms(survey->lost, now_ms);
 	/* An outdated table makes the first outage look like two. */

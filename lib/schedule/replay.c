@@ -37,15 +37,6 @@ is_evidently_hung(const struct sched_route *route, int64_t now_ms)
 	    route->silence.tokens);
 }
 
-/* A trial must not cost a request that another replica could have served. */
-static bool
-has_failed_before(const struct sched_route *route, int64_t now_ms)
-{
-	return route_find_hang_ms(route) != 0 || route->silence.gone ||
-	    ((route->breaker.open || route->half_open) &&
-	    avoid_has_healthy_replica(route->model, now_ms));
-}
-
 void
 replay_begin(struct ticket *ticket, struct sched_route *route, int64_t now_ms)
 {
@@ -57,7 +48,8 @@ replay_begin(struct ticket *ticket, struct sched_route *route, int64_t now_ms)
 	    route->replay.finished + route->in_flight + 1 - slots : 0;
 	/* A request leaves an outage only for a server that has recovered. */
 	attempt->is_late = is_evidently_hung(route, now_ms) ||
-	    (ticket->outage.until_ms == 0 && has_failed_before(route, now_ms));
+	    (ticket->outage.until_ms == 0 &&
+	    (route_find_hang_ms(route) != 0 || route->silence.gone));
 	attempt->is_replay = ticket->failures.count > 0;
 	if (route->in_flight == 0)
 		route->replay.busy_ms = now_ms;
@@ -154,7 +146,8 @@ replay_judge(const struct ticket *ticket, enum ticket_outcome outcome,
 static unsigned int
 count_suspects(const struct sched_route *route)
 {
-	unsigned int count = route->in_flight - route->replay.late;
+	unsigned int count = route->in_flight - route->replay.late +
+	    (route->is_local ? 0 : route->others);
 
 	return route->slots.known > 0 ? MIN(count, route->slots.known) : count;
 }
@@ -178,8 +171,8 @@ blame_hang(struct ticket_failures *failures, const struct sched_route *route)
 	failures->output_ms = route->answered_ms;
 }
 
-struct ticket_failures
-replay_add_harm(const struct ticket *ticket, enum replay_harm harm)
+static struct ticket_failures
+add_harm(const struct ticket *ticket, enum replay_harm harm)
 {
 	const struct sched_route *route = ticket->route;
 	struct ticket_failures failures = ticket->failures;
@@ -201,7 +194,9 @@ replay_end(struct ticket *ticket, enum ticket_outcome outcome,
 {
 	struct sched_route *route = ticket->route;
 
-	ticket->failures = replay_add_harm(ticket, harm);
+	ticket->failures = add_harm(ticket, harm);
+	ticket->failures.has_met_failure |= harm != REPLAY_HARMLESS &&
+	    outcome != TICKET_UNREACHED;
 	/* A client that has given up may have sent the cause too. */
 	if ((harm >= REPLAY_CRASH || outcome == TICKET_LEFT) &&
 	    !ticket->attempt.is_late && count_suspects(route) > 1)
@@ -288,11 +283,12 @@ bool
 replay_awaits_turn(const struct schedule *schedule, const struct ticket *ticket,
     const struct sched_route *route, int64_t now_ms)
 {
-	const struct ticket_wait *wait = &ticket->wait;
+	int64_t since_ms = ticket->outage.held_ms != 0 ? now_ms :
+	    MAX(ticket->wait.queued_ms, ticket->outage.returned_ms);
 
 	return route->backend->replay.running > 0 && !is_exempt(route) &&
-	    now_ms - wait->queued_ms < MIN(schedule->options.outage_ms,
-	    (wait->expires_ms - wait->queued_ms) / 2);
+	    now_ms - since_ms < MIN(schedule->options.outage_ms,
+	    (ticket->wait.expires_ms - since_ms) / 2);
 }
 
 bool
@@ -300,6 +296,13 @@ replay_may_move(const struct ticket *ticket, int64_t now_ms)
 {
 	return ticket->failures.count + 1 < FAILURES_MAX ||
 	    replay_judge(ticket, TICKET_MOVED, now_ms) < REPLAY_CRASH;
+}
+
+struct ticket_failures
+ticket_foresee_move(const struct ticket *ticket, int64_t now_ms)
+{
+	return ticket->state != TICKET_RUNS ? ticket->failures :
+	    add_harm(ticket, replay_judge(ticket, TICKET_MOVED, now_ms));
 }
 
 bool

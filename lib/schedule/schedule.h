@@ -263,9 +263,10 @@ struct ticket_report {
  */
 struct ticket_failures {
 	uint64_t		 crashed_on, hung_on;	/* backend IDs, or 0 */
-	int64_t			 output_ms;	/* the last one of hung_on */
+	int64_t			 output_ms;	/* hung_on's last output */
 	unsigned int		 count;
 	bool			 was_alone;	/* the only suspect */
+	bool			 has_met_failure; /* even if it was excused */
 };
 
 /* The scheduler's decision, which the caller may read. */
@@ -376,6 +377,7 @@ struct ticket_outage {
 	int64_t			 until_ms;	/* 0 before ticket_await() */
 	int64_t			 paused_ms;	/* no attempt before this */
 	int64_t			 held_ms;	/* start of the wait, or 0 */
+	int64_t			 returned_ms;	/* its latest end, or 0 */
 	/* The last backend, and when the table should show its failure. */
 	uint64_t		 failed_on;
 	int64_t			 noticed_ms;
@@ -384,7 +386,7 @@ struct ticket_outage {
 	bool			 is_unreached, is_broken;
 	/* The retry last waited for another model, and not for the backend. */
 	bool			 has_yielded;
-	bool			 has_seen_return, is_renewed;
+	bool			 is_renewed;
 	/* The model's counters get these if ticket_await() does not follow. */
 	bool			 is_refused, has_failed;
 };
@@ -674,6 +676,9 @@ enum ticket_state ticket_await(struct schedule *schedule,
  * further server except a hosted API, not even for another model.
  */
 bool	ticket_is_spent(const struct ticket *ticket);
+/* Return what the ticket's failures would be after TICKET_MOVED. */
+struct ticket_failures ticket_foresee_move(const struct ticket *ticket,
+	    int64_t now_ms);
 /* Return whether a client that repeated the request could do further harm. */
 bool	ticket_is_harmful(const struct ticket *ticket);
 /*

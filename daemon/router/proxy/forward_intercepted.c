@@ -90,12 +90,12 @@ may_fail_over(const struct request *request)
 /* Restrict the needs to other nodes' replicas, and look for a healthy one. */
 static bool
 has_healthy_replica(const struct request *request, const char *model,
-    struct replica_needs *needs)
+    struct ticket_failures failures, struct replica_needs *needs)
 {
 	const struct interception *interception = request->client->interception;
 	struct dispatch *dispatch = &request->worker->router->dispatch;
 	struct ticket ticket = { .local_only = true, .model = model,
-		.failures = request->ticket.failures,
+		.failures = failures,
 		.kinds = interception->kind, .deadline_ms = INT64_MAX,
 		.wait.queued_ms = dispatch_now_ms() };
 	struct schedule_replica own;
@@ -117,7 +117,8 @@ forward_intercepted_has_substitute(const struct request *request,
 {
 	struct replica_needs needs = { .capabilities = 0 };
 
-	return has_healthy_replica(request, model, &needs);
+	return has_healthy_replica(request, model, request->ticket.failures,
+	    &needs);
 }
 
 /* If another node can take the request, store what selects its replicas. */
@@ -127,7 +128,8 @@ find_substitute(const struct request *request, struct replica_needs *needs)
 	if (!may_fail_over(request) || ticket_is_spent(&request->ticket))
 		return false;
 	forward_set_needs(request, needs);
-	return has_healthy_replica(request, request->model, needs);
+	return has_healthy_replica(request, request->model,
+	    request->ticket.failures, needs);
 }
 
 /* The ticket must not be in the scheduler. */
@@ -241,12 +243,20 @@ bool
 forward_intercepted_should_move(struct forward *forward)
 {
 	const struct request *request = forward->request;
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	struct ticket_failures failures;
 	struct schedule_replica own;
 	struct replica_needs needs;
 
-	return !forward->direct && !request->started &&
-	    may_fail_over(request) && find_own_replica(request, &own) &&
-	    own.is_hung && find_substitute(request, &needs);
+	if (forward->direct || request->started || !may_fail_over(request) ||
+	    !find_own_replica(request, &own) || !own.is_hung ||
+	    !find_substitute(request, &needs))
+		return false;
+	/* The move may make it a suspect, which the substitute would refuse. */
+	uv_mutex_lock(&dispatch->mutex);
+	failures = ticket_foresee_move(forward->ticket, dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	return has_healthy_replica(request, request->model, failures, &needs);
 }
 
 /* Inference must not be compressed, because the router counts its tokens. */

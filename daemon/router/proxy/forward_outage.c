@@ -28,7 +28,8 @@ may_await(const struct forward *forward)
 	if (alias_hosted_part(request->model) != NULL)
 		return false;
 	/* A proxy in front of an intercepted port may rely on its refusals. */
-	if (request->routing.verbatim && request->ticket.failures.count == 0)
+	if (request->routing.verbatim &&
+	    !request->ticket.failures.has_met_failure)
 		return false;
 	return !request->started ||
 	    resume_is_supported(forward->resume, request->server);

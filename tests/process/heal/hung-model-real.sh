@@ -12,7 +12,8 @@ cleanup_test() {
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
 short='{"model": "tiny", "prompt": "a", "options": {"num_predict": 2}}'
-long='{"model": "tiny", "stream": true, "max_tokens": 4000,
+long='{"model": "tiny", "stream": true, "max_tokens": 1500,
+    "options": {"num_predict": 1500},
     "messages": [{"role": "user", "content": "a"}]}'
 
 now_ms() {
@@ -121,17 +122,17 @@ use_tiny n1 &
 clients="$clients $!"
 started="$started $!"
 await_fault "stopped runner"
-# There is no other backend, and the server that hung gets no second try.
-for pid in $streams; do
-	await_within 5 "the streams to end" gone "$pid"
-	wait "$pid" || fail "a stream was cut without an error"
-done
-tail -n 1 "$work/lines" | jq -e '.error | type == "string"' >/dev/null ||
-    fail "no Ollama error: $(tail -n 1 "$work/lines")"
-sed -n 's/^data: //p' "$work/events" | tail -n 1 |
-    jq -e .error.message >/dev/null ||
-    fail "no OpenAI error: $(tail -n 2 "$work/events")"
 await_service "stopped runner, automatic repair"
+# No request can suspend a process, so the streams are resumed.
+for pid in $streams; do
+	await "the streams to end" gone "$pid"
+	wait "$pid" || fail "a stream was cut"
+done
+tail -n 1 "$work/lines" | jq -e .done >/dev/null ||
+    fail "Ollama's stream ends with $(tail -n 1 "$work/lines")"
+if grep '"error"' "$work/events" || ! grep -qF '[DONE]' "$work/events"; then
+	fail "the OpenAI stream ends with $(tail -n 2 "$work/events")"
+fi
 
 # Ollama 0.24 loses a slot now and then when a client cancels a stream.
 set_stage propose

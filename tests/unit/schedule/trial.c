@@ -152,6 +152,8 @@ hung_trial_moves_to_another_backend(void)
 	bed.now_ms += 5000;
 	CU_ASSERT_FALSE(bed_moves(&bed, &trial));
 	bed.now_ms += 60000;
+	bed.backends[1].repairable = true;
+	bed_take(&bed);
 	CU_ASSERT_TRUE(bed_moves(&bed, &trial));
 	CU_ASSERT_EQUAL(bed_end(&bed, &trial, TICKET_MOVED, true),
 	    TICKET_RUNS);
