@@ -68,6 +68,7 @@ struct model_details {
 	char			 name[MODEL_NAME_BYTES], digest[24];
 	unsigned int		 left;		/* queries in this poll */
 	uint64_t		 next_ms;	/* earliest time to poll */
+	uint64_t		 wait_ms;	/* current back-off, or 0 */
 	/* When to repeat the queries that got an error response, or 0. */
 	uint64_t		 repeat_ms;
 	/* The model store, and the pid of the server that reported it. */

@@ -167,6 +167,8 @@ const struct backend_driver ollama_driver = {
 
 #define QUERIES_PER_POLL	4
 #define TIMEOUT_MS		15000
+/* A query that a restart has cut must not hide the weights for long. */
+#define RETRY_FIRST_MS		1000
 #define RETRY_MS		60000
 /* A damaged model fails every query, and Ollama logs each failure. */
 #define REPEAT_MS		300000
@@ -189,8 +191,12 @@ on_done(void *context, const struct http_result *result)
 	struct backend_model *model = backend_model_find(watch->models.models,
 	    watch->models.count, details->name);
 
+	if (result->error == 0)
+		details->wait_ms = 0;
 	if (result->error != 0 && result->error != -EMSGSIZE) {
-		details->next_ms = uv_now(watch->loop) + RETRY_MS;
+		details->wait_ms = result->error == -ETIMEDOUT ? RETRY_MS :
+		    MIN(2 * details->wait_ms + RETRY_FIRST_MS, RETRY_MS);
+		details->next_ms = uv_now(watch->loop) + details->wait_ms;
 		details->left = 0;
 		/* A model that always times out must not block the others. */
 		if (result->error == -ETIMEDOUT && model != NULL) {
@@ -275,6 +281,9 @@ repeat_failed_queries(struct backend_watch *watch)
 void
 model_details_poll(struct backend_watch *watch)
 {
+	/* The failures of the former process say nothing about the next. */
+	if (watch->status.state == DROVER_BACKEND_STATE_DOWN)
+		watch->details.next_ms = watch->details.wait_ms = 0;
 	if (watch->details.client != NULL ||
 	    watch->status.state != DROVER_BACKEND_STATE_UP ||
 	    !backend_traits(watch->status.kind)->ollama_api ||

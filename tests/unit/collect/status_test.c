@@ -486,6 +486,42 @@ test_failed_details_are_requested_again(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+/* Until the weights are known, model.mismatch cannot open. */
+static void
+test_details_are_requested_soon_after_restart(void)
+{
+	struct backend_options options = { .name = "tested", .interval_ms = 10,
+		.timeout_ms = 3600000, .kind = DROVER_BACKEND_KIND_OLLAMA,
+		.describes = true };
+	struct backend_status status;
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+	size_t asked;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	options.url = mock_url(mock);
+	mock_json(mock, "/api/version", 200, "{\"version\":\"0.9.6\"}");
+	mock_json(mock, "/api/ps", 200,
+	    "{\"models\":[{\"name\":\"a\",\"digest\":\"1234567\"}]}");
+	mock_script(mock, "/api/show", MOCK_RESET, "", 0);
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&watch, &loop, &options), 0);
+	AWAIT(&loop, mock_asked(mock, "/api/show") > 0);
+	asked = mock_asked(mock, "/api/ps");
+	AWAIT(&loop, mock_asked(mock, "/api/ps") > asked + 3);
+	mock_json(mock, "/api/show", 200,
+	    "{\"modelfile\":\"FROM /m/sha256-00000a1ff\"}");
+	loop_clock_now_ns += 5 * LOOP_CLOCK_SECOND_NS;
+	uv_update_time(&loop);
+	AWAIT(&loop, is_described(watch, &status));
+	CU_ASSERT_STRING_EQUAL(status.models[0].weights, "00000a1");
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static enum drover_backend_state
 get_state(struct backend_watch *watch)
 {
@@ -650,6 +686,8 @@ static const struct suite_test tests[] = {
 	    test_idle_server_is_polled_fully_after_late_response },
 	{ "details are requested again after an error",
 	    test_failed_details_are_requested_again },
+	{ "details are requested soon after a restart",
+	    test_details_are_requested_soon_after_restart },
 	{ "the kind is detected after a late response",
 	    test_kind_is_detected_after_late_response },
 };
