@@ -91,13 +91,28 @@ note_faults(struct draft *draft, const struct flight_image *image)
 	episode_link(draft->episodes, image->moment.wall_ns);
 }
 
+/* The explanation may only quote the error that the summary interprets. */
+static void
+format_cause(char *text, size_t size, const struct drover_fault_row *row)
+{
+	text[0] = '\0';
+	if (row->explanation[0] == '\0')
+		return;
+	if (row->summary[0] == '\0' ||
+	    strcmp(row->explanation, row->summary) == 0)
+		str_fmt(text, size, "likeliest cause %s, ",
+		    CODE(row->explanation));
+	else
+		str_fmt(text, size, "likeliest cause %s (%s), ",
+		    CODE(row->summary), CODE(row->explanation));
+}
+
 static void
 describe_episode(struct draft *draft, const struct episode *episode)
 {
 	const struct drover_fault_row *row = &episode->last;
 	int64_t end_ns = row->ended != 0 ? row->ended : episode->seen_ns;
-	char key[48], origin[80] = "with no recorded cause";
-	bool is_explained = row->explanation[0] != '\0';
+	char key[48], origin[80] = "with no recorded cause", cause[1024];
 	const char *doubt = episode->confirmed ? "" :
 	    "; recorded only as suspected";
 
@@ -110,6 +125,7 @@ describe_episode(struct draft *draft, const struct episode *episode)
 	    "", row->ended == 0 || episode->start_unknown ? "at least " : "",
 	    fmax((double)end_ns - (double)episode->start_ns, 0) / 1e9,
 	    CODE(row->text), doubt);
+	format_cause(cause, sizeof(cause), row);
 	if (episode->cause != 0)
 		str_fmt(origin, sizeof(origin), "caused by F%" PRId64,
 		    episode->cause);
@@ -118,13 +134,11 @@ describe_episode(struct draft *draft, const struct episode *episode)
 	else if (episode->related != 0)
 		str_fmt(origin, sizeof(origin), "possibly related to F%"
 		    PRId64 ", which was not detected first", episode->related);
-	else if (is_explained)
+	else if (cause[0] != '\0')
 		str_clip(origin, sizeof(origin), "symptom");
-	SET(draft->cause, key, "F%" PRId64 " on %s, %s%s%s%s: %s (%s)%s",
-	    row->id, CODE(row->target), is_explained ? "likeliest cause " : "",
-	    is_explained ? CODE(row->explanation) : "",
-	    is_explained ? ", " : "", origin, CODE(episode->first.text),
-	    TIME(episode->start_ns), doubt);
+	SET(draft->cause, key, "F%" PRId64 " on %s, %s%s: %s (%s)%s",
+	    row->id, CODE(row->target), cause, origin,
+	    CODE(episode->first.text), TIME(episode->start_ns), doubt);
 }
 
 static void

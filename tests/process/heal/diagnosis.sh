@@ -56,4 +56,16 @@ grep -q 'n2/stopped .*was stopped by a signal' "$work/faults.log" ||
     fail "droverctl does not show the cause"
 no_match -rlaE "$secret|$prompt" "$work"/{notices,n1,n1.log,n2.log} ||
     fail "a secret or a prompt has left the server's log"
+
+# The explanation only quotes the error, so a report needs the summary too.
+report_cause() (
+	cd "$work" && rm -f incident incident-*.png &&
+	    ctl n1 incident export 10m --file incident >/dev/null &&
+	    ctl n1 incident report incident |
+	    grep 'n2/crashed., likeliest cause' >cause.log
+)
+await "the cause in a report" report_cause
+summary=$(jq -rs 'map(select(.target == "n2/crashed"))[0].summary' \
+    "$work/notices")
+grep -qF "$summary" "$work/cause.log" || fail "the report lacks \"$summary\""
 kill -CONT "$stopped"
