@@ -114,6 +114,23 @@ perform_check_weights(struct session *session, const char *model)
 	return CTL_EXIT_REFUSED;
 }
 
+void
+perform_note_removal(json_t **removed, const json_t *response)
+{
+	const json_t *steps = json_object_get(json_object_get(response, "plan"),
+	    "steps");
+	const char *target = json_get_string(json_array_get(steps, 0),
+	    "target");
+	json_t *former = *removed;
+
+	if (target == NULL || refusal_status(json_get_integer(json_object_get(
+	    response, "would"), "number")) != CTL_EXIT_DONE)
+		return;
+	*removed = former == NULL ? json_string(target) :
+	    json_sprintf("%s %s", json_string_value(former), target);
+	json_decref(former);
+}
+
 /* Print a line such as "n2: 41% of 4.1 GB, pulling 5c0c" if it has changed. */
 static void
 report_progress(struct copy_receiver *receiver, const json_t *transfer)

@@ -35,6 +35,8 @@ struct verb_action {
 	bool			 asks;		/* prompting is possible */
 	json_int_t		 index;		/* of the last log entry */
 	json_t			*deferred;	/* JSON response of a drill */
+	/* The backends of the removals previewed so far, or NULL. */
+	json_t			*removed;
 };
 
 static int
@@ -85,6 +87,8 @@ build_request(struct verb_action *action)
 		return report_error(CTL_EXIT_USAGE, diagnostic);
 	if (!verb_is_action(action->options.call.verb))
 		return 0;
+	if (action->removed != NULL)
+		json_object_set(action->request.body, "after", action->removed);
 	if (id == NULL && action->id[0] == '\0' &&
 	    verb_new_id(action->id) != 0)
 		return report_error(CTL_EXIT_FAILED,
@@ -390,6 +394,8 @@ run_action(struct verb_action *action)
 	    VERB_CLUSTER_INIT && json_object_get(document, "address") != NULL)
 		perform_begin(action->session, &action->options);
 	action->index = json_get_integer(document, "index");
+	if (action->options.call.verb->id == VERB_MODEL_REMOVE)
+		perform_note_removal(&action->removed, document);
 	if (status == 0)
 		status = handle_response(action, &response, document);
 	json_decref(document);
@@ -718,6 +724,7 @@ perform_copies(struct verb_action *action)
 		    &action->options, plans);
 out:
 	json_decref(all);
+	json_decref(action->removed);
 	free(started);
 	free(plans);
 	return status != 0 ? status : waited;

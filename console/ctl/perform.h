@@ -73,6 +73,11 @@ int	perform_wait_series(struct session *session,
 	    json_t *response);
 /* Return a new array of the backends that "all" stands for (copy.c). */
 json_t	*perform_all_backends(struct session *session);
+/*
+ * If the response previews a removal that would succeed, append its backend to
+ * the JSON string in *removed, which starts as NULL and belongs to the caller.
+ */
+void	perform_note_removal(json_t **removed, const json_t *response);
 /* Return an exit status, after reporting a name that has different weights. */
 int	perform_check_weights(struct session *session, const char *model);
 

@@ -114,6 +114,9 @@ decisions_add_facts(const struct healer *healer, struct entry *entry,
 	const struct cluster_state *state;
 	const struct row_plan *plan;
 
+	/* The field "after" is only for the leader's measurements. */
+	if (entry->kind == ENTRY_MODEL_REMOVE)
+		drop_argument(entry, ARGUMENT_SERIES_REST);
 	if (entry->kind != ENTRY_PLAN_APPROVE &&
 	    entry->kind != ENTRY_PLAN_REJECT &&
 	    entry->kind != ENTRY_PLAN_ROLLBACK)

@@ -73,8 +73,11 @@ static enum reply
 check_removal(const struct healer *healer, const struct cluster_state *state,
     struct entry *entry, struct healer_request *asked)
 {
-	struct stored_loss loss = stored_measure(healer, state, &asked->plan);
+	struct stored_loss loss;
 
+	str_clip(asked->plan.series_rest, sizeof(asked->plan.series_rest),
+	    entry_text(entry, ARGUMENT_SERIES_REST));
+	loss = stored_measure(healer, state, &asked->plan);
 	/*
 	 * The operator confirms with the model's name, but the rule compares
 	 * the confirmation with the target, so translate it.

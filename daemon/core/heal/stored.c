@@ -41,6 +41,21 @@ has_twin(const struct cluster_state *state, const struct row_plan *plan,
 	return false;
 }
 
+/*
+ * Return true if an earlier removal takes the replica.  A previewed plan lists
+ * in series_rest the removals that its command has previewed before it.
+ */
+static bool
+is_removed_earlier(const struct cluster_state *state,
+    const struct row_plan *plan, const struct drover_model_row *replica)
+{
+	char target[TARGET_BYTES];
+
+	target_of_backend(target, replica->node, replica->backend);
+	return has_twin(state, plan, target) ||
+	    str_lists_word(plan->series_rest, target, strlen(target));
+}
+
 struct stored_loss
 stored_measure(const struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
@@ -63,7 +78,7 @@ stored_measure(const struct healer *healer, const struct cluster_state *state,
 		if (strcmp(target, plan->target) == 0)
 			loss.bytes = row->size;
 		else if (verdict_allows(verdict_of(replica), FOR_SURVIVOR) &&
-		    !has_twin(state, plan, target))
+		    !is_removed_earlier(state, plan, row))
 			loss.remaining++;
 	}
 	for (i = 0; healer->queues != NULL && i < healer->queues->slots; i++) {
@@ -152,15 +167,17 @@ measure_removal(struct impact *impact, const struct healer *healer,
 	return 0;
 }
 
-/* Return true if another replica of the name has the same definition. */
+/* Return true if a remaining replica of the name has the same definition. */
 static bool
 has_equal_replica(const struct service *service,
+    const struct cluster_state *state, const struct row_plan *plan,
     const struct drover_model_row *own)
 {
 	REPLICA_EACH_OF_MODEL(other, &service->replicas, own->name)
 		if (other->row != own && weights_match(own->digest,
 		    own->definition, other->row->digest,
-		    other->row->definition))
+		    other->row->definition) &&
+		    !is_removed_earlier(state, plan, other->row))
 			return true;
 	return false;
 }
@@ -186,8 +203,8 @@ describe_removal(const struct healer *healer, const struct cluster_state *state,
 	    plan->target);
 	const struct replica_entry *own = backend == NULL ? NULL :
 	    replica_find(backend->indexed, plan->device);
-	const char *others = own == NULL || has_equal_replica(service,
-	    own->row) ? "" : "; their weights or settings may differ";
+	const char *others = own == NULL || has_equal_replica(service, state,
+	    plan, own->row) ? "" : "; their weights or settings may differ";
 	char space[40] = "frees almost nothing: shared weights";
 
 	/* Only the node could tell whether it shares its other files. */

@@ -49,8 +49,12 @@ said 0 'is on n2' model pull "$model" n2
 # Wanted replicas are protected, so that placement does not restore them.
 said 0 '' model want "$model" 3
 said 3 '3 replicas are wanted' model remove "$model" n3
+said 0 '' model want "$model" 2
+said 0 'refused.*1 would remain' model remove "$model" n3 n2 --preview
 said 0 '' model want "$model" 1
 said 0 'replicas left: 2' model remove "$model" n3 --preview
+said 0 'replicas left: 1' model remove "$model" n3 n2 --preview
+said 0 'left: 0; the model is wanted' model remove "$model" all --preview
 said 3 'use --force.*LAST_COPY' model remove "$model" all --wait
 said 0 'is wanted' model remove "$model" all --preview
 said 0 ': done' model remove "$model" all --force "$model" --wait

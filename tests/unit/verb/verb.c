@@ -127,6 +127,9 @@ can_give(const struct verb *verb, const char *member)
 	char name[32], first[32];
 	int i;
 
+	/* droverctl derives this field from the earlier arguments. */
+	if (verb->id == VERB_MODEL_REMOVE && strcmp(member, "after") == 0)
+		return true;
 	verb_argument(verb, 0, first);
 	for (i = 0; i < 3; i++) {
 		verb_argument(verb, i, name);
