@@ -7,6 +7,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer_parts.h"
+#include "core/heal/hooks.h"
 #include "core/heal/policies.h"
 #include "replica/model_name.h"
 #include "rules/fault.h"
@@ -61,6 +62,20 @@ healer_find_offer(const struct service *service, const char *avoided,
 	return best;
 }
 
+static void
+bar_unhelpful(const struct healer *healer, struct planner_input *input)
+{
+	const struct leader_hooks *hooks;
+	const struct strategy *strategy;
+
+	for (size_t i = 0; i < PLANNER_ARMS_MAX && (strategy = strategy_for(
+	    (unsigned int)input->fault->class, i)) != NULL; i++) {
+		hooks = hooks_get(strategy->number);
+		if (input->bars[i] == NULL && hooks->check_offers != NULL)
+			input->bars[i] = hooks->check_offers(healer, input);
+	}
+}
+
 void
 healer_add_offers(const struct healer *healer, struct planner_input *input)
 {
@@ -77,6 +92,7 @@ healer_add_offers(const struct healer *healer, struct planner_input *input)
 			input->offers[input->offer_count++] = offer;
 	}
 	policies_bar_strategies(healer->config, input);
+	bar_unhelpful(healer, input);
 }
 
 bool

@@ -5,6 +5,7 @@
 
 static const struct leader_hooks *const table[] = {
 	[STRATEGY_WATCH] = &hooks_watch,
+	[STRATEGY_LIMIT_LOWER] = &hooks_limit_lower,
 	[STRATEGY_BACKEND_RESTART] = &hooks_restart,
 	[STRATEGY_MODEL_UNLOAD] = &hooks_model_unload,
 	[STRATEGY_DRAIN] = &hooks_drain,

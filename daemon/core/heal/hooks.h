@@ -13,6 +13,9 @@
 struct leader_hooks {
 	/* Return why the strategy must not be chosen now, or NULL. */
 	const char *(*check)(const struct planner_input *input);
+	/* Likewise once the input is complete, given the other replicas. */
+	const char *(*check_offers)(const struct healer *healer,
+		    const struct planner_input *input);
 	/* Return why a plan that awaits approval is not needed, or NULL. */
 	const char *(*is_unneeded)(struct healer *healer,
 		    const struct cluster_state *state,
@@ -80,9 +83,9 @@ struct leader_hooks {
 const struct leader_hooks *hooks_get(int64_t strategy);
 
 extern const struct leader_hooks hooks_bench, hooks_disk_clean, hooks_drain,
-	    hooks_drill_inject, hooks_failover, hooks_model_pull,
-	    hooks_model_remove, hooks_model_repair, hooks_model_unload,
-	    hooks_recover, hooks_restart, hooks_rollout, hooks_tune,
-	    hooks_watch;
+	    hooks_drill_inject, hooks_failover, hooks_limit_lower,
+	    hooks_model_pull, hooks_model_remove, hooks_model_repair,
+	    hooks_model_unload, hooks_recover, hooks_restart, hooks_rollout,
+	    hooks_tune, hooks_watch;
 
 #endif
