@@ -513,6 +513,7 @@ prepare_shared(struct core *core)
 	};
 	error = shared_start(&core->shared);
 	core->shared.published = PUBLISHED(core, FAULT);
+	core->shared.published_backends = PUBLISHED(core, BACKEND);
 	if (error != 0)
 		log_warnx("cannot initialize the shared state: %s",
 		    strerror(-error));

@@ -70,6 +70,15 @@ is_unverified(void *context, const struct row_fault *fault)
 	return reconcile_is_unverified(healing->reconciler, fault);
 }
 
+static bool
+is_outdated(void *context, const struct row_plan *plan)
+{
+	struct healing *healing = context;
+
+	return healer_will_replace(&healing->healer,
+	    shared_current(healing->core->shared), plan);
+}
+
 static void
 send_step(void *context, const char *node,
     const struct effector_message *message)
@@ -324,7 +333,7 @@ start_notifier(struct healing *healing)
 	    .leader = core->cluster->leader, .send = send_to_notifier,
 	    .obeys = obeys_node, .is_cleared = is_cleared,
 	    .is_unverified = is_unverified, .stops = &healing->stops,
-	    .context = healing });
+	    .is_outdated = is_outdated, .context = healing });
 	core->cluster->notifier = healing->notify;
 	core->cluster->notify = healing->notify != NULL ? notify_receive : NULL;
 }

@@ -137,6 +137,13 @@ bool	reconcile_is_replica_class(int64_t class);
 /* Return the finding that the fault's node now reports for it, or NULL. */
 const struct finding_standing *reconcile_get_finding(
 	    const struct reconciler *watch, const struct row_fault *fault);
+/*
+ * Return true if the leader is about to change the fault's severity, which
+ * replaces a plan that awaits approval.
+ */
+bool	reconcile_will_revise(const struct reconciler *watch,
+	    const struct cluster_state *state, const struct row_fault *fault,
+	    int64_t cluster_ms, int64_t now_ms);
 /* Return when the node was last checked for this class, or -1 if never. */
 int64_t	reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
 	    const char *node, int64_t now_ms);

@@ -3,10 +3,14 @@
 
 #include "core/faults/predictions.h"
 #include "core/faults/reconcile_parts.h"
+#include "core/serving/stops.h"
 #include "lib/time_scale.h"
 #include "rules/absence.h"
 #include "rules/bar.h"
 #include "rules/fault.h"
+
+/* An entry that is due within this time counts as imminent. */
+#define IMMINENT_MS	2000
 
 /* Return the grace period of a class that is checked at once, or else 0. */
 static int64_t
@@ -139,6 +143,34 @@ reconcile_is_detected(const struct reconciler *watch,
 	    !reconcile_node_is_down(state, fault->node) &&
 	    !reconcile_is_recovering(watch, fault) &&
 	    reconcile_is_found(one, state, fault, now_ms);
+}
+
+bool
+reconcile_will_revise(const struct reconciler *watch,
+    const struct cluster_state *state, const struct row_fault *fault,
+    int64_t cluster_ms, int64_t now_ms)
+{
+	const struct finding_standing *standing = reconcile_get_finding(watch,
+	    fault);
+	struct finding_standing own = { .class = (enum fault_class)fault->class,
+		.value_milli = FINDING_NO_VALUE };
+	int64_t severity;
+
+	if (!reconcile_is_detected(watch, state, fault, now_ms))
+		return false;
+	/* The severity of the leader's own findings depends on their place. */
+	if (standing == NULL) {
+		findings_set_place(&own.place, fault->target, fault->device);
+		standing = &own;
+	}
+	severity = reconcile_get_severity(watch, standing);
+	if (findings_is_rated(standing->class))
+		return severity != fault->severity;
+	cluster_ms += IMMINENT_MS;
+	return severity > fault->severity &&
+	    (stops_get_kind(watch->calls.stops, fault->target) != STOP_NONE ||
+	    cluster_ms - fault->last_ms >= RECONCILE_REFRESH_MS ||
+	    reconcile_text_is_stale(standing, fault, cluster_ms));
 }
 
 bool

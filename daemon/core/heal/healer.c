@@ -45,6 +45,7 @@ void
 healer_start(struct healer *healer, uv_loop_t *loop)
 {
 	healer->pager.loop = loop;
+	healer->pager.healer = healer;
 	healer->service = calloc(1, sizeof(*healer->service));
 }
 
@@ -346,6 +347,21 @@ why_unneeded(struct healer *healer, const struct cluster_state *state,
 	else
 		return NULL;
 	return healer->text;
+}
+
+bool
+healer_will_replace(struct healer *healer, const struct cluster_state *state,
+    const struct row_plan *plan)
+{
+	const struct row_fault *fault = state_fault(state, plan->fault);
+
+	if (fault == NULL || plan->state != PLAN_STATE_PROPOSED)
+		return false;
+	return (healer->watch != NULL && plan->veto_until_ms == 0 &&
+	    reconcile_will_revise(healer->watch, state, fault,
+	    shared_time_ms(healer->shared), healer->now_ms)) ||
+	    policies_check_plan(healer->config, state, plan) != NULL ||
+	    why_unneeded(healer, state, plan) != NULL;
 }
 
 static bool

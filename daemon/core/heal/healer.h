@@ -57,6 +57,7 @@ struct pager {
 	/* The published faults, which have the diagnoses, or NULL. */
 	struct table_image *published;
 	const struct stops *stops;	/* may be NULL */
+	struct healer	*healer;	/* may be NULL */
 	int64_t		 now_ms;	/* cluster time */
 };
 
@@ -178,6 +179,12 @@ void	healer_start(struct healer *healer, uv_loop_t *loop);
 void	healer_stop(struct healer *healer);
 /* Advance faults and plans.  now_ms is the time of the last sample. */
 void	healer_run(struct healer *healer, int64_t now_ms);
+/*
+ * Return true if a proposed plan is about to be superseded, so that no alert
+ * should name it.  Overwrites healer->planned and healer->text.
+ */
+bool	healer_will_replace(struct healer *healer,
+	    const struct cluster_state *state, const struct row_plan *plan);
 /* On the leader, handle a message from the effector of a node. */
 void	healer_receive(struct healer *healer, const char *node,
 	    const struct effector_message *message);

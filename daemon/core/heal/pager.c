@@ -32,16 +32,22 @@ class_name(int64_t class)
 	return kind == NULL ? "" : kind->name;
 }
 
+static bool
+was_reported(const struct pager *pager, int64_t id, int64_t open_ms)
+{
+	for (size_t i = 0; i < pager->at && i < PAGER_TOLD_MAX; i++)
+		if (pager->reported[i].id == id &&
+		    pager->reported[i].open_ms == open_ms)
+			return true;
+	return false;
+}
+
 /* Mark a plan or fault as reported.  Returns false if it already was. */
 static bool
 is_new(struct pager *pager, int64_t id, int64_t open_ms)
 {
-	size_t i;
-
-	for (i = 0; i < pager->at && i < PAGER_TOLD_MAX; i++)
-		if (pager->reported[i].id == id &&
-		    pager->reported[i].open_ms == open_ms)
-			return false;
+	if (was_reported(pager, id, open_ms))
+		return false;
 	pager->reported[pager->at++ % PAGER_TOLD_MAX] =
 	    (struct pager_record){ id, open_ms };
 	return true;
@@ -83,7 +89,9 @@ check_plan(struct pager *pager, const char *command,
 	else if (plan->state != PLAN_STATE_PROPOSED ||
 	    tuning_plan_is_offer(state, plan) || (fault != NULL &&
 	    plan->veto_until_ms == 0 &&
-	    stops_delay_alert(pager->stops, fault, pager->now_ms)))
+	    stops_delay_alert(pager->stops, fault, pager->now_ms)) ||
+	    was_reported(pager, plan->id, 0) || (pager->healer != NULL &&
+	    healer_will_replace(pager->healer, state, plan)))
 		return;
 	if (is_new(pager, plan->kept != 0 ? -plan->id : plan->id, 0))
 		run_command(pager, command, &page);

@@ -61,6 +61,9 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 		str_clip(prefix, sizeof(prefix), "came true");
 	else if (notice->intended)
 		str_clip(prefix, sizeof(prefix), "intended");
+	else if (notice->dismissed)
+		str_clip(prefix, sizeof(prefix),
+		    notice->group != NULL ? "ended" : "dismissed");
 	else if (notice->kind == NOTICE_OVER && notice->unannounced)
 		str_clip(prefix, sizeof(prefix), "occurred and ended");
 	else
@@ -233,7 +236,8 @@ reports_recovery(const struct fault_notice *notice)
 {
 	return notice->kind == NOTICE_OVER && notice->fault != 0 &&
 	    notice->symptom_bytes > 0 && !notice->came_true &&
-	    !notice->intended && !notice_reports_crash(notice);
+	    !notice->intended && !notice->dismissed &&
+	    !notice_reports_crash(notice);
 }
 
 static void

@@ -64,6 +64,7 @@ struct fault_notice {
 	bool		 drill;		/* a drill caused the fault */
 	bool		 came_true;	/* a prediction ended at its limit */
 	bool		 intended;	/* an operator's mark ended the fault */
+	bool		 dismissed;	/* a rejection ended the fault */
 	bool		 quarantined;	/* its backend is out of service */
 	bool		 unannounced;	/* the end is the first notification */
 	/*
@@ -147,6 +148,7 @@ struct notices_told {
 	unsigned int severity;	/* last severity reported */
 	enum diagnosis_cause cause; /* last cause reported */
 	int64_t	left_to;	/* fault that was reported in its place, or 0 */
+	int64_t	held_ms;	/* start of the wait for a new plan, or 0 */
 	bool	tried;		/* the end is due even without a delivery */
 	bool	pending;	/* "tried" is recorded in the audit log */
 	bool	over;		/* the end of the fault was reported */
@@ -191,6 +193,7 @@ struct notices_now {
 	const struct fault_groups	*groups;
 	/* Published faults, or NULL. */
 	struct table_image		*published;
+	const struct table_image	*backends;	/* may be NULL */
 	const struct stops		*stops;		/* may be NULL */
 	const struct clock_steps	*steps;		/* may be NULL */
 	int64_t				 now_ms;	/* cluster time */
@@ -211,6 +214,9 @@ struct notices_now {
 	/* See reconcile_is_unverified().  May be NULL. */
 	bool				(*is_unverified)(void *context,
 					    const struct row_fault *fault);
+	/* See healer_will_replace().  May be NULL. */
+	bool				(*is_outdated)(void *context,
+					    const struct row_plan *plan);
 	void				*context;
 };
 

@@ -21,7 +21,7 @@
 #define WIRE_FLAGS(FIELD)						\
 	FIELD(legacy) FIELD(drill) FIELD(came_true) FIELD(worse)	\
 	FIELD(leader_restored) FIELD(batch_stopped) FIELD(intended)	\
-	FIELD(unannounced) FIELD(quarantined)
+	FIELD(unannounced) FIELD(quarantined) FIELD(dismissed)
 #define WIRE_DIAGNOSIS(FIELD)	FAULT_CAUSE_COLUMNS(FIELD) FIELD(advice)
 
 json_t *

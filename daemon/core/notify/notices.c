@@ -402,12 +402,37 @@ get_rank(const struct notices *notices, const struct notices_due *due)
 	    rank + DROVER_SEVERITY_CRITICAL + 2 : rank;
 }
 
-static void
-keep_first(const struct notices *notices, struct notices_due *chosen,
+/*
+ * Return true while the plan that a notification would name is being replaced.
+ * The wait is limited, so that the fault is reported in any case.
+ */
+static bool
+awaits_new_plan(struct notices *notices, const struct notices_now *now,
     const struct notices_due *due)
 {
-	if (chosen->fault == NULL ||
-	    get_rank(notices, due) > get_rank(notices, chosen))
+	struct notices_told *told = notices_find(notices, due->fault->id);
+	const struct row_plan *plan;
+
+	if (told == NULL || now->is_outdated == NULL || due->notice.refresh)
+		return false;
+	plan = notices_waiting_plan(now->state, due->fault);
+	if (plan != NULL ? !now->is_outdated(now->context, plan) :
+	    told->held_ms == 0 || due->fault->state != FAULT_STATE_OPEN) {
+		told->held_ms = 0;
+		return false;
+	}
+	if (told->held_ms == 0)
+		told->held_ms = now->now_ms;
+	return now->now_ms - told->held_ms < NOTICES_DECIDED_MS;
+}
+
+static void
+keep_first(struct notices *notices, const struct notices_now *now,
+    struct notices_due *chosen, const struct notices_due *due)
+{
+	if ((chosen->fault == NULL ||
+	    get_rank(notices, due) > get_rank(notices, chosen)) &&
+	    !awaits_new_plan(notices, now, due))
 		*chosen = *due;
 }
 
@@ -469,13 +494,13 @@ notices_next(struct notices *notices, const struct notices_now *now,
 			told->covered = false;
 	for (size_t i = 0; groups != NULL && i < groups->count; i++)
 		if (notices_group_check(notices, now, &groups->list[i], &due))
-			keep_first(notices, &chosen, &due);
+			keep_first(notices, now, &chosen, &due);
 	STATE_EACH(fault, now->state, FAULT)
 		if (is_reportable(fault) &&
 		    (told = notices_find(notices, fault->id)) != NULL &&
 		    !told->covered &&
 		    check_fault(notices, now, fault, told, &due))
-			keep_first(notices, &chosen, &due);
+			keep_first(notices, now, &chosen, &due);
 	if (chosen.fault == NULL)
 		return next_removed(notices, now, notice) ||
 		    notices_rollout_next(notices, now, notice);

@@ -11,6 +11,7 @@
 
 #include "core/notify/notices_parts.h"
 #include "core/publish/wording.h"
+#include "core/state/dismissal.h"
 #include "detect/fault.h"
 #include "detect/health/diagnosis.h"
 #include "lib/util.h"
@@ -592,9 +593,12 @@ notices_group_describe(struct notices *notices, const struct notices_now *now,
 		if (tally.total <= LISTED_MAX)
 			json_array_append_new(members,
 			    describe_member(now, fault, row));
-		if (notice->kind == NOTICE_OVER)
+		if (notice->kind == NOTICE_OVER) {
 			notice->end_ms = MAX(notice->end_ms,
 			    fault->end_wall_ms);
+			notice->dismissed |= dismissal_find(now->state,
+			    now->backends, fault) != NULL;
+		}
 		if ((plan = find_held_plan(now->state, fault)) == NULL)
 			continue;
 		plans += plan->fault == fault->id;

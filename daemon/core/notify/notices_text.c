@@ -5,6 +5,7 @@
 #include "core/notify/notices_parts.h"
 #include "core/plan/planner.h"
 #include "core/publish/wording.h"
+#include "core/state/dismissal.h"
 #include "core/state/isolation.h"
 #include "lib/clock.h"
 #include "lib/clock_step.h"
@@ -47,6 +48,8 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 	    notices_failed_repair(now->state, fault);
 	bool unverified = over && now->is_unverified != NULL &&
 	    now->is_unverified(now->context, fault);
+	const struct row_plan *rejected = !over ? NULL :
+	    dismissal_find(now->state, now->backends, fault);
 	char symptom[FAULT_TEXT_BYTES], buffer[ISOLATION_NOTE_BYTES];
 	const char *note = over ? "" : isolation_get_note(buffer, now->state,
 	    fault, notices_is_cleared(now, fault));
@@ -69,7 +72,12 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 		note_bytes = fault_text_format(text, FAULT_TEXT_BYTES, symptom,
 		    note);
 	notice->symptom_bytes = (int64_t)(strlen(text) - note_bytes);
-	if (unverified)
+	notice->dismissed = rejected != NULL;
+	if (rejected != NULL)
+		str_add(text, FAULT_TEXT_BYTES, "; not repaired: P%" PRId64
+		    " was rejected, and drover no longer tracks the fault",
+		    rejected->id);
+	else if (unverified)
 		str_add(text, FAULT_TEXT_BYTES,
 		    "; not verified: drover has seen no valid response yet");
 	else if (repair != NULL && !notice->came_true)

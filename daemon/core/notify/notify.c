@@ -117,6 +117,16 @@ is_cleared(void *context, const struct row_fault *fault)
 }
 
 static bool
+is_outdated(void *context, const struct row_plan *plan)
+{
+	const struct receiver *receiver = context;
+	const struct notify_options *options = &receiver->notify->options;
+
+	return options->is_outdated != NULL &&
+	    options->is_outdated(options->context, plan);
+}
+
+static bool
 is_unverified(void *context, const struct row_fault *fault)
 {
 	const struct receiver *receiver = context;
@@ -502,6 +512,8 @@ poll_receiver(struct receiver *receiver, const struct cluster_state *state,
 		.recall = load_history, .is_cleared = is_cleared,
 		.is_unverified = is_unverified, .record_over = record_over,
 		.record_pending = ahead ? record_pending : NULL,
+		.is_outdated = is_outdated,
+		.backends = notify->options.shared->published_backends,
 		.stops = notify->options.stops,
 		.steps = &notify->options.shared->watched.steps,
 		.published = notify->options.shared->published };

@@ -50,6 +50,9 @@ struct notify_options {
 	/* See reconcile_is_unverified().  May be NULL. */
 	bool			(*is_unverified)(void *context,
 				    const struct row_fault *fault);
+	/* See healer_will_replace().  May be NULL. */
+	bool			(*is_outdated)(void *context,
+				    const struct row_plan *plan);
 	void			*context;
 };
 

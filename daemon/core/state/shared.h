@@ -156,9 +156,11 @@ struct shared {
 	bool			 incomplete;
 	/* The published fault table, or NULL. */
 	struct table_image	*published;
+	const struct table_image *published_backends;	/* may be NULL */
 	/* The current window of the rate limit for fault and plan events. */
-	int64_t			 window_end_ms;
-	int64_t			 window_events;
+	struct {
+		int64_t			end_ms, events;
+	}			 window;
 	/* Recent audit rows, and their indexes from oldest to newest. */
 	struct row_audit	*audit;
 	uint8_t			 audit_order[SHARED_AUDIT_ROWS];

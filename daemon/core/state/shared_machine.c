@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "core/publish/wording.h"
+#include "core/state/dismissal.h"
 #include "core/state/shared.h"
 #include "detect/fault.h"
 #include "lib/clock.h"
@@ -263,13 +264,13 @@ emit_limited(struct shared *shared, const struct entry *entry, enum event_id id,
 	const struct event_sink *sink = shared->applied_sink;
 	int64_t now_ms = shared->changes.meta.cluster_ms;
 
-	if (now_ms >= shared->window_end_ms) {
-		shared->window_end_ms = now_ms + WINDOW_MS;
-		shared->window_events = 0;
+	if (now_ms >= shared->window.end_ms) {
+		shared->window.end_ms = now_ms + WINDOW_MS;
+		shared->window.events = 0;
 	}
 	if (entry->caller.via == VIA_SYSTEM &&
-	    ++shared->window_events > WINDOW_EVENTS) {
-		if (shared->window_events == WINDOW_EVENTS + 1)
+	    ++shared->window.events > WINDOW_EVENTS) {
+		if (shared->window.events == WINDOW_EVENTS + 1)
 			event_emit(sink, EVENT_FAULT_STORM, "faults",
 			    "too many fault and plan events; omitting them for "
 			    "up to a minute");
@@ -315,7 +316,9 @@ report_fault(struct shared *shared, const struct entry *entry,
 		(void)wording_of_hit(shown, hit);
 	str_fmt(object, sizeof(object), "fault/%" PRId64, fault->id);
 	str_fmt(text, sizeof(text), "%s: %s on %s%s%s%s%s",
-	    hit != NULL ? "came true" : strchr(event_kind(id)->kind, '.') + 1,
+	    hit != NULL ? "came true" : dismissal_find(shared->current,
+	    shared->published_backends, fault) != NULL ? "dismissed" :
+	    strchr(event_kind(id)->kind, '.') + 1,
 	    fault_kind_find((unsigned int)fault->class)->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
 	    shown[0] != '\0' ? ": " : "", shown);

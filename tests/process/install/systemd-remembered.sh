@@ -56,6 +56,8 @@ await 'the server to be forgotten' backends_are '["llama-server-11600"]'
 await_proposal n1 ' wanted.service'
 approve n1
 await 'the faults to end' is_calm n1
+output_has 'dismissed: backend.crash on n1/ollama' on n1 droverctl events ||
+    fail 'the rejected server is reported as resolved'
 on n1 test ! -e /var/lib/drover/owners/ollama.json ||
     fail 'the rejected server is still remembered'
 [ "$(property n1 unwanted MainPID)" = 0 ] || fail 'the rejected server runs'

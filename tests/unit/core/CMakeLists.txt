@@ -99,12 +99,12 @@ foreach(subject leader_tasks_nodes healer healer_ask tuner)
 endforeach()
 foreach(subject healer_plans healer_outcome healer_recover healer_relapse
 		healer_guard healer_rollback healer_terms healer_withdraw news
-		healer_rollout healer_verify verdict)
+		healer_rollout healer_verify healer_advice verdict)
 	drover_unit_test(core-${subject}
 		SOURCES ${subject}_test.c door.c plan_fixture.c rows.c
 		LIBS drover-core-parts rules-generate)
 endforeach()
-foreach(subject healer_recover healer_relapse healer_verify)
+foreach(subject healer_recover healer_relapse healer_verify healer_advice)
 	target_sources(test-core-${subject} PRIVATE repair_fixture.c)
 endforeach()
 target_link_options(test-core-healer_withdraw PRIVATE
