@@ -70,10 +70,9 @@ sample_backend(struct direct *direct, size_t which)
 	const struct request_report *record;
 	struct direct_failures *failures = direct->failures;
 
-	/* The server has been restarted or stopped. */
-	if (traffic->listener != backends->counts[which].listener_inode)
-		tracker_doubt_streaks(&failures->tracker, status->name,
-		    failures->now_ms);
+	direct_failures_watch_restart(failures, status,
+	    traffic->listener != backends->counts[which].listener_inode,
+	    CORE_TABLE(direct->core, FAULT));
 	traffic->listener = backends->counts[which].listener_inode;
 	RECORD_EACH_ENDED(record, status) {
 		update_networks(direct->counts);

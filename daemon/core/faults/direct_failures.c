@@ -4,10 +4,12 @@
 
 #include "config/backend_kind.h"
 #include "core/publish/row_text.h"
+#include "detect/fault.h"
 #include "detect/requests/finding_list.h"
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "rules/target.h"
 #include "serverlog/log_path.h"
 
 /* A client's timeout ends a request this close to a whole second. */
@@ -155,13 +157,29 @@ is_irrelevant(const struct request_report *record)
 	    record->model[0] == '\0'));
 }
 
+/*
+ * Check whether an unfamiliar error on the port may be the refusal of an
+ * invalid request.  If the model is loaded, a canary decides that instead, and
+ * can raise model.failing.  An instant error shows that no load was attempted.
+ */
+static bool
+may_be_refusal(const struct backend_status *status,
+    const struct request_report *record)
+{
+	return report_is_captured(record) && record->status == 500 &&
+	    record->error == NULL && (record->duration_ms < INSTANT_MS ||
+	    (status->canaries && backend_status_serves(status, record->model)));
+}
+
 /* A status alone proves nothing, since invalid requests can get 500 too. */
 static void
 describe_error(struct request_record *request, struct request_failure *failure,
-    struct error_facts *error, const struct request_report *record)
+    struct error_facts *error, const struct backend_status *status,
+    const struct request_report *record)
 {
 	failure->rejecter = REJECTED_BY_SERVER;
-	if (record->result == REPORT_FAILED && record->has_server_error)
+	if (record->result == REPORT_FAILED && record->has_server_error &&
+	    !may_be_refusal(status, record))
 		failure->streak = record->streak;
 	failure->confirmed = failure->streak > 0;
 	if (record->error != NULL)
@@ -228,7 +246,7 @@ direct_failures_record(struct direct_failures *failures,
 			request.result = RESULT_ABANDONED;
 		failure.is_ambiguous = true;
 	} else if (report_is_error(record)) {
-		describe_error(&request, &failure, &error, record);
+		describe_error(&request, &failure, &error, status, record);
 	}
 	if (request.result == RESULT_NO_MODEL && request.is_logged)
 		failure.removed_model = find_removed_model(failures, status,
@@ -263,6 +281,43 @@ direct_failures_check(struct direct_failures *failures,
 		tracker_doubt_streaks(&failures->tracker, status->name,
 		    failures->now_ms);
 	}
+}
+
+static bool
+has_outage_in_state(const struct table_image *faults, const char *target,
+    enum drover_fault_state state)
+{
+	const struct drover_fault_row *fault;
+
+	TABLE_IMAGE_EACH(fault, faults)
+		if (fault->state == state &&
+		    strcmp(fault->server, target) == 0 && strcmp(fault->class,
+		    fault_kind_find(FAULT_REQUESTS_FAILING)->name) == 0)
+			return true;
+	return false;
+}
+
+void
+direct_failures_watch_restart(struct direct_failures *failures,
+    const struct backend_status *status, bool has_restarted,
+    const struct table_image *faults)
+{
+	bool is_awaited = strcmp(failures->restarted, status->name) == 0;
+	char target[TARGET_BYTES];
+
+	if (!has_restarted && !is_awaited)
+		return;
+	target_in_segment(target, failures->node, status->name);
+	if (has_outage_in_state(faults, target, DROVER_FAULT_STATE_HEALING)) {
+		COPY(failures->restarted, status->name);
+		return;
+	}
+	if (is_awaited)
+		failures->restarted[0] = '\0';
+	if (!is_awaited ||
+	    has_outage_in_state(faults, target, DROVER_FAULT_STATE_VERIFYING))
+		tracker_doubt_streaks(&failures->tracker, status->name,
+		    failures->now_ms);
 }
 
 /*

@@ -9,6 +9,7 @@
 #ifndef DROVER_CORE_DIRECT_FAILURES_H
 #define DROVER_CORE_DIRECT_FAILURES_H
 
+#include "core/publish/table_image.h"
 #include "core/sample/backends.h"
 #include "detect/requests/tracker.h"
 #include "detect/requests/truncations.h"
@@ -28,6 +29,8 @@ struct direct_failures {
 		uint64_t	key;
 		char		model[MODEL_NAME_BYTES];
 	}			 clients[DIRECT_CLIENT_SLOTS];
+	/* The backend that a running plan has restarted, or "". */
+	char			 restarted[64];
 };
 
 void	direct_failures_record(struct direct_failures *failures,
@@ -37,6 +40,13 @@ void	direct_failures_record(struct direct_failures *failures,
 void	direct_failures_check(struct direct_failures *failures,
 	    struct direct_traffic *traffic,
 	    const struct backend_status *status);
+/*
+ * Let a backend's outages end soon after its restart, unless that was a repair
+ * which has failed.  Call this at each tick, with the published faults.
+ */
+void	direct_failures_watch_restart(struct direct_failures *failures,
+	    const struct backend_status *status, bool has_restarted,
+	    const struct table_image *faults);
 /* Replace the logged findings of a list.  The router's take precedence. */
 void	direct_failures_report(struct direct_failures *failures,
 	    struct finding_list *list);

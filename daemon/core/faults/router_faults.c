@@ -202,6 +202,28 @@ get_canary_ms(const struct replica_index *index, const struct finding_row *row,
 }
 
 /*
+ * Check whether the backend's canaries can test the model that has failed.
+ * They use only loaded models, and a log may not say which model it was.
+ */
+static bool
+can_test_model(const struct replica_index *index, const struct finding_row *row)
+{
+	const struct replica_backend *backend = replica_index_backend(index,
+	    row->node, row->backend);
+	const struct replica_entry *replica;
+	size_t count = 0;
+
+	if (backend == NULL)
+		return false;
+	replica = replica_find(backend, row->device);
+	if (replica != NULL)
+		return replica->row->state == DROVER_MODEL_STATE_LOADED;
+	REPLICA_EACH_ON_BACKEND(one, backend)
+		count++;
+	return count <= 1;
+}
+
+/*
  * A person may give up while the fault of a restart is still open.  A logged
  * outage therefore needs no later failure, unless a canary has succeeded since.
  */
@@ -227,8 +249,8 @@ awaits_death(const struct explained_model *model,
 	    now_ms - MAX(model->since_ms, model->at_ms) < DEATH_MS;
 }
 
-static bool
-has_running_plan(const struct router_faults_view *view,
+static enum drover_fault_state
+get_fault_state(const struct router_faults_view *view,
     const struct finding_row *row, const char *node)
 {
 	const struct drover_fault_row *fault;
@@ -237,9 +259,8 @@ has_running_plan(const struct router_faults_view *view,
 		if (get_open_class(fault) == FAULT_REQUESTS_FAILING &&
 		    strcmp(fault->target, node) == 0 &&
 		    has_device(fault, row->device))
-			return fault->state == DROVER_FAULT_STATE_HEALING ||
-			    fault->state == DROVER_FAULT_STATE_VERIFYING;
-	return false;
+			return (enum drover_fault_state)fault->state;
+	return DROVER_FAULT_STATE_CLOSED;
 }
 
 static size_t
@@ -278,19 +299,25 @@ end_unverified(struct faults *faults, const struct finding_row *row)
 /*
  * Check whether a plan for this fault has made the replica pass a canary.  The
  * router cannot see that, and without clients it would see nothing else.
+ * Another model's canary verifies nothing, and must not cut the plan short.
  */
 static bool
 ends_with_plan(struct explained_model *model, struct faults *faults,
     const struct router_faults_view *view, const struct replica_index *index,
     const struct finding_row *row, int64_t now_ms)
 {
+	enum drover_fault_state state = get_fault_state(view, row,
+	    faults->node);
 	int64_t canary_ms = get_canary_ms(index, row, now_ms);
+	bool is_tested = can_test_model(index, row);
 
 	if ((row->flags & FINDING_SELECTIVE) != 0 ||
 	    (canary_ms > model->since_ms && canary_ms < row->last))
 		model->needs_client = true;
 	if (canary_ms > row->last && model->repaired_ms != row->last &&
-	    has_running_plan(view, row, faults->node)) {
+	    (state == DROVER_FAULT_STATE_VERIFYING ||
+	    (state == DROVER_FAULT_STATE_HEALING && is_tested))) {
+		model->needs_client |= !is_tested;
 		model->repaired_ms = row->last;
 		model->passed_ms = now_ms;
 	}

@@ -2,6 +2,8 @@
 #include <fcntl.h>
 
 #include "capture_stage.h"
+#include "detect/requests/finding_list.h"
+#include "shm/schema.h"
 
 static json_int_t
 sum_usage(const char *model, const char *counter)
@@ -578,7 +580,88 @@ a_captured_success_ends_logged_failures(void)
 	finish();
 }
 
+/* Let three requests for "other" fail, with status 500. */
+static void
+fail_thrice(const char *error, int64_t duration_ms)
+{
+	struct request_report request;
+
+	for (int i = 0; i < 3; i++) {
+		request = make_request("other", duration_ms);
+		request.result = REPORT_FAILED;
+		request.status = 500;
+		request.has_server_error = true;
+		request.error = known_error_find(error);
+		send_entry(&request, false);
+		advance(3);
+	}
+	advance(10);
+}
+
+static bool
+has_outage(void)
+{
+	const struct finding_row *row = finding_list_find(&findings,
+	    FAULT_REQUESTS_FAILING, "other");
+
+	return row != NULL && (row->flags & FINDING_UNTESTED) == 0;
+}
+
+static void
+an_unfamiliar_error_may_be_a_refusal(void)
+{
+	static const struct {
+		const char	*error;
+		int64_t		 duration_ms;
+		bool		 has_canaries, is_outage;
+	} cases[] = { { "", 2, false, false }, { "", 900, true, false },
+		{ "", 900, false, true }, { "load_failed", 2, true, true } };
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		start(SERVER_LOG_NONE);
+		status.canaries = cases[i].has_canaries;
+		fail_thrice(cases[i].error, cases[i].duration_ms);
+		CU_ASSERT_EQUAL(has_outage(), cases[i].is_outage);
+		finish();
+	}
+}
+
+static void
+a_failed_restart_ends_no_outage(void)
+{
+	struct drover_fault_row fault = { .class = "requests.failing",
+		.server = "n1/one" };
+	struct table_image faults;
+
+	table_image_init(&faults, DROVER_TABLE_FAULT,
+	    &segment_core_schema.tables[DROVER_TABLE_FAULT]);
+	/* The plan fails, passes its steps, or does not exist. */
+	for (int i = 0; i < 3; i++) {
+		start(SERVER_LOG_NONE);
+		fail_thrice("cuda_error", 900);
+		fault.state = i < 2 ? DROVER_FAULT_STATE_HEALING :
+		    DROVER_FAULT_STATE_OPEN;
+		table_image_name(&faults, "1", &fault);
+		direct_failures_watch_restart(&failures, &status, true,
+		    &faults);
+		advance(30);
+		CU_ASSERT_EQUAL(has_outage(), i < 2);
+		fault.state = i == 1 ? DROVER_FAULT_STATE_VERIFYING :
+		    DROVER_FAULT_STATE_OPEN;
+		table_image_name(&faults, "1", &fault);
+		direct_failures_watch_restart(&failures, &status, false,
+		    &faults);
+		advance(30);
+		CU_ASSERT_EQUAL(has_outage(), i == 0);
+		finish();
+	}
+	table_image_free(&faults);
+}
+
 static const struct suite_test tests[] = {
+	{ "an unfamiliar error may be a refusal",
+	    an_unfamiliar_error_may_be_a_refusal },
+	{ "a failed restart ends no outage", a_failed_restart_ends_no_outage },
 	{ "a head alone is no response", a_head_alone_is_no_response },
 	{ "a captured success ends logged failures",
 	    a_captured_success_ends_logged_failures },

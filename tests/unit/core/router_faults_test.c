@@ -22,7 +22,7 @@ add_replica(const char *node)
 	struct drover_backend_row backend = { .name = "ollama",
 		.state = DROVER_BACKEND_STATE_UP };
 	struct drover_model_row model = { .name = "tiny:latest",
-		.backend = "ollama" };
+		.backend = "ollama", .state = DROVER_MODEL_STATE_LOADED };
 
 	COPY(backend.node, node);
 	COPY(model.node, node);
@@ -244,6 +244,30 @@ a_canary_confirms_a_repair(void)
 }
 
 static void
+a_canary_of_another_model_confirms_nothing(void)
+{
+	static const char *const devices[] = { "big", "backend/n2/ollama" };
+	const struct drover_model_row big = { .name = "big", .node = "n2",
+		.backend = "ollama", .state = DROVER_MODEL_STATE_STORED };
+	struct drover_fault_row *fault;
+
+	for (size_t i = 0; i < ARRAY_SIZE(devices); i++) {
+		repair_outage(DROVER_CANARY_NONE, 0);
+		table_image_name(&tables[DROVER_TABLE_MODEL], "big", &big);
+		COPY(list.rows[0].device, devices[i]);
+		TABLE_IMAGE_EACH(fault, &tables[DROVER_TABLE_FAULT]) {
+			COPY(fault->device, devices[i]);
+			fault->state = DROVER_FAULT_STATE_HEALING;
+		}
+		CU_ASSERT(has_finding_after(60, false));
+		TABLE_IMAGE_EACH(fault, &tables[DROVER_TABLE_FAULT])
+			fault->state = DROVER_FAULT_STATE_VERIFYING;
+		CU_ASSERT(!has_finding_after(40, false));
+		CU_ASSERT(faults->findings.unverified_count > 0);
+	}
+}
+
+static void
 a_canary_that_never_failed_confirms_nothing(void)
 {
 	for (int i = 0; i < 2; i++) {
@@ -353,6 +377,8 @@ static const struct suite_test tests[] = {
 	{ "each replica needs a fault", each_replica_needs_a_fault },
 	{ "a repair leaves no new fault", a_repair_leaves_no_new_fault },
 	{ "a canary confirms a repair", a_canary_confirms_a_repair },
+	{ "a canary of another model confirms nothing",
+	    a_canary_of_another_model_confirms_nothing },
 	{ "a canary that never failed confirms nothing",
 	    a_canary_that_never_failed_confirms_nothing },
 	{ "another kind of request counts as a canary",
