@@ -255,9 +255,11 @@ int	place_open(const char *state, const char *name, char path[PLACE_BYTES]);
 /*
  * Verify a backend, print one line and return an enum step_code. "child" is the
  * server's process, or NULL if unknown. "models" lists the models to load.
+ * "flags" are those of the step; see STEP_NEEDS_LAST.
  */
 int	proof_of_backend(const struct config_backend_entry *backend,
-	    const struct supervised_child *child, const char *models);
+	    const struct supervised_child *child, const char *models,
+	    int64_t flags);
 /*
  * Have Ollama load a model and generate a token or an embedding. Returns the
  * HTTP status, or 0 if there was no response. The model stays loaded

@@ -32,7 +32,9 @@ enum step_flag {
 	STEP_PEER = 4,
 	STEP_KILL = 8,		/* drill.begin: the fault to inject */
 	STEP_FREEZE = 16,
-	STEP_ROUTER = 32
+	STEP_ROUTER = 32,
+	/* A restart: the last model must generate.  This is never stored. */
+	STEP_NEEDS_LAST = 64
 };
 
 struct step_input {

@@ -8,6 +8,7 @@
 #include "core/plan/precondition.h"
 #include "core/plan/simulate.h"
 #include "lib/str.h"
+#include "replica/model_name.h"
 #include "rules/absence.h"
 #include "rules/kind.h"
 #include "rules/strategy.h"
@@ -268,6 +269,19 @@ healer_propose_message(struct healer *healer, const struct cluster_state *state)
 	return true;
 }
 
+/* Check whether a restart ends by loading the model that the plan repairs. */
+static bool
+reloads_faulty_model(const struct row_plan *plan, const struct row_step *step)
+{
+	const char *last = strrchr(step->operand, ' ');
+
+	return (step->operation == OPERATION_BACKEND_RESTART ||
+	    step->operation == OPERATION_SETTINGS_RESTORE) &&
+	    plan->class != 0 && plan->device[0] != '\0' &&
+	    model_name_same(last != NULL ? last + 1 : step->operand,
+	    plan->device);
+}
+
 static void
 send_step(struct healer *healer, const struct row_plan *plan,
     const struct row_step *step, enum effector_message_type type)
@@ -290,6 +304,8 @@ send_step(struct healer *healer, const struct row_plan *plan,
 	if (step->operation == OPERATION_MODEL_PULL &&
 	    (plan->fault != plan->id || step->phase == STEP_PHASE_CAPACITY))
 		message.input.flags |= STEP_PEER;
+	if (reloads_faulty_model(plan, step))
+		message.input.flags |= STEP_NEEDS_LAST;
 	/* At FEATURE_PREVIOUS, only the plan's terms have this digest. */
 	if (step->operation == OPERATION_DISK_CLEAN && step->number == 0)
 		message.input.number = measurements_decode(

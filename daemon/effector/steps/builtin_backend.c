@@ -371,7 +371,7 @@ restart_command(const struct step_context *asked,
 	    backend->name, &child) != 0)
 		return code;
 	kill_orphans(backend, left);
-	code = proof_of_backend(backend, &child, models);
+	code = proof_of_backend(backend, &child, models, asked->flags);
 	server_store_remember(asked->state_directory, backend, "");
 	return code;
 }
@@ -407,13 +407,14 @@ backend_start_command(const struct step_context *asked,
 /* Verify the server that a unit has started as "pid". */
 static int
 verify_process(const struct config_backend_entry *backend, pid_t pid,
-    const char *models)
+    const char *models, int64_t flags)
 {
 	struct supervised_child child;
 
 	/* If the process is already gone, the child counts as exited. */
 	(void)supervised_of_pid(&child, pid);
-	return proof_of_backend(backend, pid > 1 ? &child : NULL, models);
+	return proof_of_backend(backend, pid > 1 ? &child : NULL, models,
+	    flags);
 }
 
 static int
@@ -439,12 +440,12 @@ restart_unit(const struct step_context *asked,
 		    "after the restart; see droverctl logs", name);
 	builtin_note("restarted %s; ", name);
 	kill_orphans(backend, 0);
-	return verify_process(backend, status.pid, models);
+	return verify_process(backend, status.pid, models, asked->flags);
 }
 
 static int
 restart_container(const struct config_backend_entry *backend,
-    const struct owner *owner, const char *models)
+    const struct owner *owner, const char *models, int64_t flags)
 {
 	int code = container_control(owner, "restart");
 	struct supervised_child child;
@@ -468,7 +469,8 @@ restart_container(const struct config_backend_entry *backend,
 		return builtin_report(STEP_CODE_REFUSED, "%s after the restart",
 		    container.state);
 	builtin_note("restarted container %s; ", owner->name);
-	return proof_of_backend(backend, is_visible ? &child : NULL, models);
+	return proof_of_backend(backend, is_visible ? &child : NULL, models,
+	    flags);
 }
 
 /* List the models to reload: those in the step, or else those loaded now. */
@@ -508,7 +510,7 @@ backend_restart(const struct step_context *asked)
 		    "backend.restart hook");
 	if (search.owner.kind == DROVER_REPAIR_UNIT)
 		return restart_unit(asked, backend, &search.owner, models);
-	return restart_container(backend, &search.owner, models);
+	return restart_container(backend, &search.owner, models, asked->flags);
 }
 
 int
@@ -518,7 +520,7 @@ backend_restarted(const struct step_context *asked)
 
 	/* The URL of a discovered backend without an owner is not known. */
 	return backend == NULL ? STEP_CODE_DONE :
-	    proof_of_backend(backend, NULL, asked->argument);
+	    proof_of_backend(backend, NULL, asked->argument, asked->flags);
 }
 
 /* Check whether the unit has been restarted since the step began. */

@@ -170,15 +170,17 @@ proof_models(const struct config_backend_entry *backend,
 
 /*
  * Reload and test the models.  A deleted model is not a failure.  Neither is a
- * model that fails while another works, since they may not all fit in memory.
+ * model that fails while another works, since they may not all fit in memory,
+ * unless it is the model that the step is meant to repair.
  */
 static int
-prove_ollama(const struct config_backend_entry *backend, const char *models)
+prove_ollama(const struct config_backend_entry *backend, const char *models,
+    bool needs_last)
 {
 	char copy[PROOF_MODELS], error[129], failure[257] = "";
 	char *rest = copy, *model;
+	long status = 200;
 	int good = 0;
-	long status;
 
 	str_set(copy, sizeof(copy), models);
 	while ((model = strsep(&rest, " ")) != NULL) {
@@ -192,7 +194,8 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 			    "%s does not generate (%ld): %s", CLIP(model, 80),
 			    status, error);
 	}
-	if (good == 0 && failure[0] != '\0')
+	if ((good == 0 && failure[0] != '\0') ||
+	    (needs_last && status != 200 && status != 404))
 		return builtin_report(STEP_CODE_REFUSED,
 		    "the backend responds, but %s", failure);
 	if (good == 0)
@@ -303,11 +306,12 @@ prove_other(const struct config_backend_entry *backend)
 
 int
 proof_of_backend(const struct config_backend_entry *backend,
-    const struct supervised_child *child, const char *models)
+    const struct supervised_child *child, const char *models, int64_t flags)
 {
 	switch (wait_for_server(backend, child)) {
 	case SERVER_OLLAMA:
-		return prove_ollama(backend, models);
+		return prove_ollama(backend, models,
+		    (flags & STEP_NEEDS_LAST) != 0);
 	case SERVER_OTHER:
 		return prove_other(backend);
 	default:

@@ -14,13 +14,36 @@
 static int
 prove_two_models(const struct step_context *asked)
 {
-	return proof_of_backend(asked->config->backends, NULL, " a  b");
+	return proof_of_backend(asked->config->backends, NULL, " a  b", 0);
 }
 
 static int
 prove_child(const struct step_context *asked)
 {
-	return proof_of_backend(asked->config->backends, &world.child, "");
+	return proof_of_backend(asked->config->backends, &world.child, "", 0);
+}
+
+static int
+prove_repair_of_b(const struct step_context *asked)
+{
+	return proof_of_backend(asked->config->backends, NULL, "a b",
+	    STEP_NEEDS_LAST);
+}
+
+static void
+repaired_model_must_generate(void)
+{
+	static const struct scripted_step cases[] = {
+		SCRIPTED(OLLAMA "/api/generate 200;"
+		    "/api/generate 500 {'error':'bad'};", REFUSED,
+		    "the backend responds, but b does not generate (500): bad",
+		    NULL),
+		SCRIPTED(OLLAMA "/api/generate 500 {'error':'full'};"
+		    "/api/generate 200;", DONE, "the backend generates text "
+		    "with 1 model; a does not generate (500): full", NULL),
+	};
+
+	EXPECT_STEPS(prove_repair_of_b, cases);
 }
 
 static void
@@ -234,6 +257,7 @@ const struct suite_test proof_tests[] = {
 	    ollama_must_generate_with_one_model },
 	{ "another server gets the request that it serves",
 	    other_server_gets_the_request_that_it_serves },
+	{ "the repaired model must generate", repaired_model_must_generate },
 	{ "the wait for a server is bounded", wait_for_a_server_is_bounded },
 	{ "a benchmark reports its failure", benchmark_reports_its_failure },
 	{ "a benchmark measures and rates the output",
