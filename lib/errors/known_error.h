@@ -27,7 +27,9 @@ enum error_vendor {
 /* Whether a restart of the server can remove an error. */
 enum error_restart {
 	ERROR_RESTART_MAY_HELP,
-	ERROR_RESTART_USELESS
+	ERROR_RESTART_USELESS,
+	/* The error can be due to the state of a running process. */
+	ERROR_RESTART_CURES
 };
 
 enum error_trait {

@@ -146,6 +146,10 @@ struct request_view request_view_of(const struct healer *healer,
 bool	request_view_has_served(const struct healer *healer,
 	    const struct service_backend *backend, const char *model,
 	    int64_t period_ms);
+/* Likewise for a failure.  It also counts if no backend or model is known. */
+bool	request_view_has_failed(const struct healer *healer,
+	    const struct service_backend *backend, const char *model,
+	    int64_t period_ms);
 /* Fill in the planner's view of the traffic.  The diagnosis must be set. */
 void	request_view_fill(const struct healer *healer,
 	    const struct service_backend *backend, struct planner_input *input);
@@ -155,6 +159,13 @@ void	request_view_fill(const struct healer *healer,
  */
 const struct service_backend *request_view_blame(const struct healer *healer,
 	    const struct service *service, const struct row_fault *fault);
+
+/* doubt.c */
+
+/* Weigh a model's failures as evidence.  The diagnosis must be set. */
+enum planner_doubt doubt_find(const struct healer *healer,
+	    const struct service_backend *backend,
+	    const struct planner_input *input);
 
 /* replan.c: reconsiders plans when their circumstances change. */
 

@@ -10,6 +10,7 @@
 #include "lib/util.h"
 #include "replica/model_name.h"
 #include "shm/finding_table.h"
+#include "store/counts.h"
 #include "text/request_routine.h"
 
 /* Requests that ended longer ago than this say nothing about the present. */
@@ -175,6 +176,42 @@ request_view_has_served(const struct healer *healer,
 	return false;
 }
 
+/* A client that leaves during its response has been served. */
+static bool
+is_unanswered(const struct drover_request_row *request)
+{
+	if (request->state == DROVER_REQUEST_STATE_CANCELLED)
+		return !(request->ttft >= 0);
+	return request->state != DROVER_REQUEST_STATE_WAITING &&
+	    request->state != DROVER_REQUEST_STATE_RUNNING &&
+	    !is_success(request);
+}
+
+bool
+request_view_has_failed(const struct healer *healer,
+    const struct service_backend *backend, const char *model, int64_t period_ms)
+{
+	const struct drover_request_row *request;
+	bool is_named;
+
+	if (healer->requests == NULL || backend->node == NULL)
+		return false;
+	TABLE_IMAGE_EACH(request, healer->requests) {
+		if (!is_unanswered(request) || (backend->node->row->sampled -
+		    request->started) / NS_PER_MS >= period_ms)
+			continue;
+		is_named = model != NULL &&
+		    model_name_denotes(model, request->model);
+		if (is_named && request->backend[0] == '\0')
+			return true;
+		if (request_is_on(request, backend) && (is_named ||
+		    model == NULL ||
+		    model_name_identical(request->model, COUNTS_UNKNOWN_MODEL)))
+			return true;
+	}
+	return false;
+}
+
 /* A router's limit cannot affect direct requests. */
 static bool
 is_routed_to(const struct drover_request_row *request,
@@ -244,6 +281,7 @@ request_view_fill(const struct healer *healer,
 	struct request_view traffic = request_view_of(healer, backend);
 	const struct drover_backend_row *row = backend->row;
 
+	input->traffic.doubt = doubt_find(healer, backend, input);
 	input->traffic.is_serial = traffic.running <= 1 &&
 	    is_serial(healer, backend);
 	if (has_blocker(&traffic)) {

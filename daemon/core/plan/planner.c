@@ -611,6 +611,13 @@ planner_make(const struct planner_input *asked, struct planner_plan *plan)
 		plan->waits = true;
 		return -ENOENT;
 	}
+	if (asked->wanted == STRATEGY_NONE &&
+	    asked->traffic.doubt == PLANNER_DOUBT_OUTDATED) {
+		str_fmt(plan->reason, sizeof(plan->reason),
+		    "no request has failed since the server was repaired");
+		plan->waits = true;
+		return -ENOENT;
+	}
 	error = choose_strategy(asked, plan, tried < PLANNER_TRIES_MAX);
 	if (error != 0 && asked->wanted == STRATEGY_NONE &&
 	    tried >= PLANNER_TRIES_MAX) {

@@ -71,6 +71,14 @@ struct planner_backend {
 	enum drover_owner_state		 owner_state;
 };
 
+/* Why the failures of a model's requests are no reason for a restart. */
+enum planner_doubt {
+	PLANNER_DOUBT_NONE,
+	PLANNER_DOUBT_OUTDATED,		/* they precede a successful restart */
+	PLANNER_DOUBT_UNCONFIRMED,	/* only clients get an error */
+	PLANNER_DOUBT_UNCHANGED		/* a restart has not cured them */
+};
+
 /* What the routers report about the requests on a backend. */
 struct planner_traffic {
 	/* The ID of a long request that keeps the others waiting, or "". */
@@ -81,6 +89,7 @@ struct planner_traffic {
 	bool	overloaded;
 	/* The routers send the backend one request at a time. */
 	bool	is_serial;
+	enum planner_doubt doubt;
 };
 
 /* The planner's input: a fault and what is known about its target. */

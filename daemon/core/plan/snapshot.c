@@ -189,7 +189,7 @@ snapshot_write(const struct planner_input *asked)
 	return json_pack("{s:i, s:I, s:I, s:I, s:s, s:s, s:o, s:o, s:o, s:b, "
 	    "s:b, s:b, s:I, s:I, s:i, s:{s:I, s:I, s:I}, s:{s:i, s:i, s:i, "
 	    "s:I, s:i, s:s, s:i}, s:b, s:o, s:I, s:b, s:b, "
-	    "s:{s:o*, s:b, s:b}, s:o, s:o}",
+	    "s:{s:o*, s:b, s:b, s:i}, s:o, s:o}",
 	    "version", SNAPSHOT_VERSION,
 	    "level", (json_int_t)state_meta(asked->state)->feature_level,
 	    "now_ms", (json_int_t)asked->now_ms,
@@ -221,6 +221,7 @@ snapshot_write(const struct planner_input *asked)
 	    "overloaded", asked->traffic.overloaded ||
 	    asked->traffic.is_generating,
 	    "is_serial", asked->traffic.is_serial,
+	    "doubt", (int)asked->traffic.doubt,
 	    "bars", bars_write(asked),
 	    "rows", rows_write(asked));
 }
@@ -364,6 +365,8 @@ cause_read(struct planner_input *asked, const json_t *value)
 		asked->traffic.overloaded = json_get_flag(traffic,
 		    "overloaded");
 	asked->traffic.is_serial = json_get_flag(traffic, "is_serial");
+	asked->traffic.doubt = (enum planner_doubt)json_get_integer(traffic,
+	    "doubt");
 	asked->retry = json_get_integer(value, "retry");
 	asked->keeps_models = json_get_flag(value, "keeps_models");
 	asked->is_mass_crash = json_get_flag(value, "is_mass_crash");

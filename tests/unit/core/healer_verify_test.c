@@ -210,7 +210,123 @@ a_watch_ends_when_the_owner_gives_up(void)
 	tear_down();
 }
 
+/* The nodes' clocks stay at 0, so an age is a negative time. */
+static void
+add_request(const char *model, int status, int64_t age_ms)
+{
+	struct drover_request_row row = { .id = "r1", .backend = "a",
+		.backend_node = "n2", .status = status, .tokens = 8,
+		.started = -age_ms * NS_PER_MS, .state = status == 200 ?
+		    DROVER_REQUEST_STATE_DONE : DROVER_REQUEST_STATE_FAILED,
+		.outcome = status == 200 ? DROVER_REQUEST_OUTCOME_NONE :
+		    DROVER_REQUEST_OUTCOME_BACKEND_ERROR };
+
+	str_clip(row.model, sizeof(row.model), model);
+	CU_ASSERT_EQUAL(table_image_name(&requests, row.id, &row), 0);
+}
+
+/* Let n2 report that the requests for a model fail with an error. */
+static void
+find_error(const char *model, const char *error)
+{
+	struct diagnosis *diagnosis;
+
+	find(FAULT_REQUESTS_FAILING, "n2", model);
+	standing[1][findings[1].standing_count - 1].since_ms = door.now_ms;
+	diagnosis = &standing[1][findings[1].standing_count - 1].diagnosis;
+	diagnosis->cause = DIAGNOSIS_ERROR;
+	str_clip(diagnosis->known_error, sizeof(diagnosis->known_error), error);
+}
+
+static void
+an_error_needs_a_known_cure_or_a_failed_canary(void)
+{
+	static const struct {
+		const char		*model, *error;
+		enum drover_canary	 canary;
+		size_t			 plans;
+	} cases[] = { { "big", "", DROVER_CANARY_GOOD, 0 },
+		{ "big", "runner_exited", DROVER_CANARY_NONE, 0 },
+		{ "cold", "", DROVER_CANARY_FAILED, 0 },
+		{ "big", "", DROVER_CANARY_FAILED, 1 },
+		{ "cold", "cuda_error", DROVER_CANARY_GOOD, 1 } };
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		set_up(FEATURE_NEWEST, DEFAULTS);
+		add_replica("n2", "cold", DROVER_MODEL_STATE_STORED);
+		edit_backend()->canary = (uint8_t)cases[i].canary;
+		find_error(cases[i].model, cases[i].error);
+		advance(30000);
+		CU_ASSERT_EQUAL(count_plans(), cases[i].plans);
+		tear_down();
+	}
+}
+
+/* Approve a restart for the model "cold", which is not loaded. */
+static void
+restart_for_cold_model(void)
+{
+	set_up(FEATURE_NEWEST, DEFAULTS);
+	add_replica("n2", "cold", DROVER_MODEL_STATE_STORED);
+	find_error("cold", "cuda_error");
+	await_state(PLAN_STATE_PROPOSED);
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+}
+
+static void
+a_failed_restart_needs_new_evidence(void)
+{
+	const struct row_arm *arm;
+
+	restart_for_cold_model();
+	refused = "backend.restart";
+	await_state(PLAN_STATE_RUNNING);
+	advance(20000);
+	CU_ASSERT_EQUAL(step_flags, STEP_NEEDS_LAST);
+	CU_ASSERT_TRUE(plan_has_failed(plan_at(0)));
+	arm = state_arm(door.state, FAULT_REQUESTS_FAILING,
+	    STRATEGY_BACKEND_RECOVER);
+	CU_ASSERT(arm != NULL && arm->tried == 1 && arm->helped == 0);
+	/* The client gives up, and tries again later. */
+	clear_findings();
+	advance(60000);
+	find_error("cold", "cuda_error");
+	add_request("big", 200, 0);
+	advance(30000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	add_request("cold", 200, 25000);
+	advance(30000);
+	CU_ASSERT_EQUAL(count_plans(), 2);
+	tear_down();
+}
+
+static void
+failures_before_a_repair_are_no_evidence(void)
+{
+	restart_for_cold_model();
+	find_error("big", "cuda_error");
+	add_request("big", 500, 600000);
+	await_state(PLAN_STATE_VERIFYING);
+	standing[1][0] = standing[1][--findings[1].standing_count];
+	findings[1].revision++;
+	await_state(PLAN_STATE_SUCCEEDED);
+	advance(30000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	CU_ASSERT_EQUAL(state_fault_of(door.state, FAULT_REQUESTS_FAILING, "n2",
+	    "big")->state, FAULT_STATE_OPEN);
+	add_request("big", 500, 0);
+	advance(5000);
+	CU_ASSERT_EQUAL(count_plans(), 2);
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
+	{ "an error needs a known cure or a failed canary",
+	    an_error_needs_a_known_cure_or_a_failed_canary },
+	{ "a failed restart needs new evidence",
+	    a_failed_restart_needs_new_evidence },
+	{ "failures before a repair are no evidence",
+	    failures_before_a_repair_are_no_evidence },
 	{ "an unverified end cancels no step",
 	    an_unverified_end_cancels_no_step },
 	{ "only the repaired replica shows a cure",

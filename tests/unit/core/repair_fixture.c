@@ -11,6 +11,7 @@
 struct table_image requests;
 char effects[256];
 const char *refused, *cure;
+int64_t step_flags;
 bool held;
 static struct effector_message reply;
 static bool has_reply;
@@ -42,6 +43,7 @@ run_effector(void *context, const char *node,
 	reply.type = EFFECTOR_RESULT;
 	snprintf(effects + strlen(effects), sizeof(effects) - strlen(effects),
 	    "%s ", message->op);
+	step_flags = message->input.flags;
 	held |= restarting_holds_requests(door.state, "n2", "n2/a", false,
 	    door.now_ms);
 	if (strcmp(message->op, refused) == 0) {

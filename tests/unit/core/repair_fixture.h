@@ -14,6 +14,7 @@ extern struct table_image requests;
 extern char effects[256];	/* the operations that were run */
 extern const char *refused;	/* an operation that fails */
 extern const char *cure;	/* an operation that clears the findings */
+extern int64_t step_flags;	/* of the last operation */
 extern bool held;		/* requests waited during a restart */
 
 /* Start with these policies.  Only n2 has a backend, with the model "big". */

@@ -89,6 +89,12 @@ check_recover(const struct planner_input *asked)
 		why = check_earlier_restarts(asked);
 	if (why != NULL)
 		return why;
+	if (asked->traffic.doubt == PLANNER_DOUBT_UNCHANGED)
+		return "a restart has already failed";
+	if (asked->traffic.doubt == PLANNER_DOUBT_UNCONFIRMED &&
+	    !is_blocked(asked))
+		return "a restart is not known to cure the error, and no "
+		    "canary has failed";
 	if (asked->backend.repair == DROVER_REPAIR_AGENTLESS)
 		return "the host does not run droverd";
 	if (asked->backend.state == DROVER_BACKEND_STATE_LOADING &&

@@ -203,7 +203,7 @@ is_holder_to_blame(const struct examination *exam,
     const struct known_error *error)
 {
 	return error->cause == DIAGNOSIS_MEMORY &&
-	    error->restart == ERROR_RESTART_MAY_HELP &&
+	    error->restart != ERROR_RESTART_USELESS &&
 	    exam->symptoms.gpu.holder_share >= get_blamed_share(exam, error);
 }
 

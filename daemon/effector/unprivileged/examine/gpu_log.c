@@ -319,7 +319,7 @@ describe_error(const struct gpu_scan *scan, const struct gpu_passage *passage,
 	message_quote_line(quote, passage->line, scan->exam);
 	setup->problem = (error->traits & ERROR_UNSUPPORTED) != 0 ?
 	    GPU_PROBLEM_UNSUPPORTED : GPU_PROBLEM_ERROR;
-	setup->restart_may_help = error->restart == ERROR_RESTART_MAY_HELP;
+	setup->restart_may_help = error->restart != ERROR_RESTART_USELESS;
 	setup->is_routine = (error->traits & ERROR_ROUTINE) != 0;
 	APPEND(setup->known_error, "%s", error->name);
 	APPEND(setup->summary, "%s", error->summary);
