@@ -444,6 +444,14 @@ make_entry(struct api_action *action, char detail[REFUSAL_DETAIL_BYTES])
 		reply = resolve_targets(action, detail);
 	if (reply != REPLY_OK)
 		return reply;
+	/* A removal is judged by the replicas that really exist. */
+	if (action->entry.kind == ENTRY_MODEL_REMOVE &&
+	    !action->fields.preview &&
+	    entry_argument(&action->entry, ARGUMENT_SERIES_REST) != NULL) {
+		str_clip(detail, REFUSAL_DETAIL_BYTES,
+		    "after: only for a preview");
+		return REPLY_BAD_FIELD;
+	}
 	peer_name(&action->exchange->peer);
 	action->entry.caller = peer_caller(&action->exchange->peer);
 	/*

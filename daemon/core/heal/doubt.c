@@ -13,12 +13,15 @@
 #include "rules/plan_work.h"
 #include "shm/finding_table.h"
 
-/* A fault can open this long after the last failure that it reports. */
+/* A fault can outlast the last failure that it reports by this long. */
 #define AFTERMATH_MS	policy_time(900000)
 /* A canary can fail this long before the fault that it confirms begins. */
 #define CANARY_LEAD_MS	60000
-/* A restart that has failed is offered again after this time. */
-#define FAILED_MS	86400000
+/*
+ * A restart that has failed is offered again after this time, because the few
+ * published requests cannot show that the model has not worked meanwhile.
+ */
+#define FAILED_MS	3600000
 
 /* Return the fault's model, or NULL if it is not known. */
 static const char *
@@ -76,7 +79,7 @@ is_outdated(const struct healer *healer, const struct service_backend *backend,
 	STATE_EACH(plan, input->state, PLAN)
 		if (plan->state == PLAN_STATE_SUCCEEDED &&
 		    strcmp(plan->target, backend->target) == 0 &&
-		    plan->acted_ms > input->fault->since_ms - AFTERMATH_MS &&
+		    plan->acted_ms > input->now_ms - AFTERMATH_MS &&
 		    (has_begun(input->state, plan, OPERATION_BACKEND_RESTART) ||
 		    has_begun(input->state, plan, OPERATION_SETTINGS_RESTORE)))
 			acted_ms = MAX(acted_ms, plan->acted_ms);

@@ -604,7 +604,8 @@ notices_group_describe(struct notices *notices, const struct notices_now *now,
 		plans += plan->fault == fault->id;
 		notice->batch_stopped |= notice->kind != NOTICE_OVER &&
 		    plan->blocked_by == GUARD_BATCH_STOP;
-		if (notice->plan != 0)
+		if (notice->plan != 0 || (now->is_outdated != NULL &&
+		    now->is_outdated(now->context, plan)))
 			continue;
 		notice->plan = plan->id;
 		notice->strategy = strategy_find(

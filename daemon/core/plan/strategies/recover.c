@@ -89,7 +89,8 @@ check_recover(const struct planner_input *asked)
 		why = check_earlier_restarts(asked);
 	if (why != NULL)
 		return why;
-	if (asked->traffic.doubt == PLANNER_DOUBT_UNCHANGED)
+	if (asked->traffic.doubt == PLANNER_DOUBT_UNCHANGED &&
+	    !is_blocked(asked))
 		return "a restart has already failed";
 	if (asked->traffic.doubt == PLANNER_DOUBT_UNCONFIRMED &&
 	    !is_blocked(asked))
