@@ -71,7 +71,7 @@ accuracy_before(const struct applying *applying, int64_t class)
 	return row == NULL ? (struct accuracy){ 0 } : prediction_accuracy(row);
 }
 
-/* Return whether the prediction's fault was open, and not silenced, then. */
+/* Return whether the prediction's fault could reach a default receiver. */
 static bool
 has_warned(const struct cluster_state *state,
     const struct row_prediction *prediction, int64_t at_ms)
@@ -83,6 +83,7 @@ has_warned(const struct cluster_state *state,
 		    fault->open_ms <= at_ms &&
 		    (fault->end_ms == 0 || fault->end_ms >= at_ms) &&
 		    fault->state != FAULT_STATE_SILENCED &&
+		    fault->severity >= DROVER_SEVERITY_MAJOR &&
 		    strcmp(fault->target, prediction->target) == 0 &&
 		    strcmp(fault->device, prediction->device) == 0)
 			return true;

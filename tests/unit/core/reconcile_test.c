@@ -410,7 +410,8 @@ node_failure_resolves_prediction_once(void)
 	accuracy = state_accuracy(rows, FAULT_PREDICTED_NODE_DOWN);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(accuracy);
 	CU_ASSERT_EQUAL(accuracy->hits, 1);
-	CU_ASSERT_EQUAL(accuracy->unforeseen, 1);
+	/* The hit counts too, because its minor fault has notified nobody. */
+	CU_ASSERT_EQUAL(accuracy->unforeseen, 2);
 	end();
 }
 

@@ -110,7 +110,7 @@ due(int64_t id, int64_t looked)
 
 /* Raise the fault that accompanies the prediction, and acknowledge it. */
 static void
-acknowledge(void)
+acknowledge_at(int64_t severity)
 {
 	struct entry entry;
 	const struct row_fault *fault;
@@ -121,7 +121,7 @@ acknowledge(void)
 	entry_add_number(&entry, ARGUMENT_CLASS, CLASS);
 	entry_add_text(&entry, ARGUMENT_DEVICE, "filesystem/state");
 	entry_add_text(&entry, ARGUMENT_NODE, "n1");
-	entry_add_number(&entry, ARGUMENT_SEVERITY, 2);
+	entry_add_number(&entry, ARGUMENT_SEVERITY, severity);
 	entry_add_number(&entry, ARGUMENT_CONFIDENCE_PPM, 900000);
 	CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
 	fault = state_fault_of(state, CLASS, "n1", "filesystem/state");
@@ -129,6 +129,12 @@ acknowledge(void)
 	new_entry(&entry, ENTRY_FAULT_ACKNOWLEDGE);
 	entry_add_number(&entry, ARGUMENT_ID, fault->id);
 	CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
+}
+
+static void
+acknowledge(void)
+{
+	acknowledge_at(DROVER_SEVERITY_MINOR);
 }
 
 static const struct row_prediction *
@@ -370,7 +376,7 @@ averted_prediction_is_settled_when_withdrawn(void)
 
 /* Return the recall after a hit whose fault opened lead_ms before the limit. */
 static int32_t
-recall_after_hit(int64_t level, int64_t lead_ms)
+recall_after_hit(int64_t level, int64_t lead_ms, int64_t severity)
 {
 	struct accuracy counted;
 
@@ -378,7 +384,7 @@ recall_after_hit(int64_t level, int64_t lead_ms)
 	set_level(state, level);
 	claim(CLASS, 800000, HORIZON_MS);
 	pass(60000);
-	acknowledge();
+	acknowledge_at(severity);
 	pass(30000);
 	reach(30000 - lead_ms);
 	counted = prediction_accuracy(accuracy());
@@ -389,10 +395,15 @@ recall_after_hit(int64_t level, int64_t lead_ms)
 static void
 recall_needs_a_fault_before_the_limit(void)
 {
-	CU_ASSERT_EQUAL(recall_after_hit(FEATURE_EMBEDDINGS, 20000), 1000000);
-	CU_ASSERT_EQUAL(recall_after_hit(FEATURE_EMBEDDINGS, -10000), 0);
+	CU_ASSERT_EQUAL(recall_after_hit(FEATURE_EMBEDDINGS, 20000,
+	    DROVER_SEVERITY_MAJOR), 1000000);
+	CU_ASSERT_EQUAL(recall_after_hit(FEATURE_EMBEDDINGS, 20000,
+	    DROVER_SEVERITY_MINOR), 0);
+	CU_ASSERT_EQUAL(recall_after_hit(FEATURE_EMBEDDINGS, -10000,
+	    DROVER_SEVERITY_MAJOR), 0);
 	CU_ASSERT_EQUAL(accuracy()->unforeseen, 1);
-	CU_ASSERT_EQUAL(recall_after_hit(FEATURE_PREVIOUS, -10000), 1000000);
+	CU_ASSERT_EQUAL(recall_after_hit(FEATURE_PREVIOUS, -10000,
+	    DROVER_SEVERITY_MINOR), 1000000);
 }
 
 static const struct suite_test tests[] = {
