@@ -171,14 +171,15 @@ step_forecast(const struct detect *detect, struct watched_trend *one,
 	struct climb *climb = &one->forecast.climb;
 	bool repairing = foresight != NULL &&
 	    row->at_ms < foresight->repair_until_ms;
-	bool blamed = foresight != NULL && foresight_is_memory(rule->number) &&
-	    row->at_ms < foresight->blamed_until_ms;
+	bool restarted = foresight != NULL &&
+	    rule->number != FAULT_PREDICTED_DISK_FULL &&
+	    row->at_ms < foresight->restart_until_ms;
 	struct routine before;
 	enum verdict verdict;
 
 	if (rule->window_ms > 0 && has_warning(detect, rule->number))
 		one->forecast.warned_until_ms = row->at_ms + RECENT_MS;
-	if (rule->window_ms > 0 && (repairing || blamed))
+	if (rule->window_ms > 0 && (repairing || restarted))
 		one->forecast.repair_until_ms = row->at_ms + RECENT_MS;
 	if (rule->window_ms > 0 || foresight == NULL)
 		return foresee_step(&one->forecast, rule, row->value,
@@ -186,9 +187,7 @@ step_forecast(const struct detect *detect, struct watched_trend *one,
 	before = climb->routine;
 	climb->bounded = row->at_ms < detect->disk.fits_until_ms;
 	climb->repairing = repairing;
-	/* The blame outlasts the fall, but must not apply to the next one. */
-	climb->awaits_restart |= blamed &&
-	    climb->peak_level - climb->trough_level > DROP_MIN_PERCENT;
+	climb->restarted = restarted;
 	verdict = foresee_step(&one->forecast, rule, row->value, row->at_ms);
 	if (foresight->loads && foresight_is_memory(rule->number) &&
 	    verdict != VERDICT_UNKNOWN) {

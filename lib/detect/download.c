@@ -1,5 +1,7 @@
 #include "detect/download.h"
 
+#include <math.h>
+
 #include "detect/detect_parts.h"
 #include "detect/predict/disk_limit.h"
 
@@ -23,6 +25,20 @@ check_fit(struct detect *detect, double pending_bytes, double free_bytes)
 	    100 - spare_bytes / percent_bytes < disk_limit_find(GROWTH_LIMIT,
 	    disk->percent, disk->free_bytes))
 		disk->fits_until_ms = detect->at_ms + LAG_MS;
+}
+
+void
+download_share_fit(const struct detect *store, struct detect *other)
+{
+	const struct latch_disk *from = &store->disk;
+	struct latch_disk *to = &other->disk;
+
+	/* The two are not measured at the same instant, so allow a percent. */
+	if (from->fits_until_ms > to->fits_until_ms &&
+	    fabs(to->percent - from->percent) < 1 &&
+	    fabs(to->free_bytes - from->free_bytes) <
+	    from->free_bytes / (100 - from->percent))
+		to->fits_until_ms = from->fits_until_ms;
 }
 
 void

@@ -13,5 +13,7 @@
  */
 void	download_check(struct detect *detect, double pending_bytes,
 	    double free_bytes, const struct finding_sink *sink);
+/* Excuse the same growth in another object, if it is on the store's disk. */
+void	download_share_fit(const struct detect *store, struct detect *other);
 
 #endif

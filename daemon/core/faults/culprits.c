@@ -12,8 +12,8 @@
 
 /* The least interval between two reads of the processes. */
 #define READ_MS		10000
-/* This exceeds the interval at which active findings are updated. */
-#define BLAMED_MS	120000
+/* Memory may be released this long after a server has exited. */
+#define RELEASE_MS	30000
 /* A smaller change of the usage is noise. */
 #define CHANGE_PERCENT	2
 /* The consumers are listed again once this share of the headroom is used. */
@@ -177,6 +177,9 @@ culprits_watch(struct faults *faults, const double *node,
 		if (servers != culprits->servers)
 			culprits->watches[i].peak.consumers.count = 0;
 	}
+	if (servers != culprits->servers)
+		faults->foresight.restart_until_ms = faults->checked_ms +
+		    RELEASE_MS;
 	culprits->servers = servers;
 	watch_memory(faults, "", node[NODE_METRIC_memory_used],
 	    node[NODE_METRIC_memory_total]);
@@ -376,7 +379,6 @@ culprits_assign(struct faults *faults, const struct finding *finding,
 	if (watch->backend[0] == '\0' ||
 	    (finding->edge == FINDING_REACHED && finding->standing == 0))
 		return copy;
-	faults->foresight.blamed_until_ms = faults->checked_ms + BLAMED_MS;
 	copy->number = FAULT_PREDICTED_BACKEND_MEM;
 	copy->object = watch->backend;
 	copy->device = "";

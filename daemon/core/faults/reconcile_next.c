@@ -612,6 +612,24 @@ withdraw(struct comparison *pass, const struct row_prediction *one)
 	return true;
 }
 
+/* Return true if a server has failed since then, other than by a stop. */
+static bool
+has_crashed(const struct comparison *pass, const char *target, int64_t since_ms)
+{
+	bool stopped = stops_get_kind(pass->watch->calls.stops, target) !=
+	    STOP_NONE;
+	const struct row_fault *fault;
+
+	STATE_EACH(fault, pass->state, FAULT)
+		if ((fault->class == FAULT_BACKEND_OOM ||
+		    (fault->class == FAULT_BACKEND_CRASH && !stopped)) &&
+		    fault->open_ms != 0 &&
+		    (fault->end_ms == 0 || fault->end_ms >= since_ms) &&
+		    strcmp(fault->target, target) == 0)
+			return true;
+	return false;
+}
+
 /* Settle a prediction as soon as an intervention has ended its symptoms. */
 static bool
 avert(struct comparison *pass, const struct row_prediction *one)
@@ -631,7 +649,8 @@ avert(struct comparison *pass, const struct row_prediction *one)
 		if (event->class == FINDINGS_EXIT &&
 		    (one->class == FAULT_PREDICTED_NODE_MEM ||
 		    one->class == FAULT_PREDICTED_GPU_MEM ||
-		    strcmp(event->place.object, one->target) == 0))
+		    strcmp(event->place.object, one->target) == 0) &&
+		    !has_crashed(pass, event->place.object, one->made_ms))
 			age_ms = MAX(pass->now_ms - event->at_ms, 0);
 	}
 	if (!prediction_is_averted(pass->state, one,

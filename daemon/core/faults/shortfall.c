@@ -117,9 +117,13 @@ shortfall_check_download(struct faults *faults, const char *device,
 	const struct faults_object *disk = device[0] == '\0' ? NULL :
 	    faults_find_object(faults, faults->node, device);
 
-	if (disk != NULL && disk->detect != NULL)
-		download_check(disk->detect,
-		    faults->foresight.settings.trends ? pending_bytes : 0,
-		    free_bytes,
-		    &(struct finding_sink){ faults_add_finding, faults });
+	if (disk == NULL || disk->detect == NULL)
+		return;
+	download_check(disk->detect,
+	    faults->foresight.settings.trends ? pending_bytes : 0, free_bytes,
+	    &(struct finding_sink){ faults_add_finding, faults });
+	for (size_t i = 0; i < faults->looked_count; i++)
+		if (faults->looked[i].detect != NULL)
+			download_share_fit(disk->detect,
+			    faults->looked[i].detect);
 }

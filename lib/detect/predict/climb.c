@@ -30,12 +30,8 @@
 /* Growth is at rest once it has missed this many percent, and REST_MIN_S. */
 #define REST_PERCENT		3
 #define REST_MIN_S		120
-#define REST_WARNED_S		1800
-/*
- * A leak that was repaired in time must still be reported below 90 %, so each
- * further percent needs a further recurrence.
- */
-#define UNRESTED_LEVEL_MAX	86
+/* A repair that follows so long a rest has not ended the growth. */
+#define SETTLED_S		1800
 /* A process may take this long to release its resources. */
 #define EXIT_S			30
 /* A rise of JUMP_PERCENT within this time reserves the resource. */
@@ -148,24 +144,28 @@ static void
 judge_fall(struct climb *climb)
 {
 	struct routine *routine = &climb->routine;
-	/* A restart releases more than a garbage collection does. */
-	bool repaired = climb->repairing || climb->awaits_restart ||
-	    (climb->nature == CLIMB_PROCESS &&
-	    climb->level < RESTART_SHARE * climb->fall.level);
+	const struct climb_fall *fall = &climb->fall;
+	bool repaired = climb->repairing || climb->restarted;
 
-	if (climb->fall.level == 0 || (!repaired &&
-	    climb->nature == CLIMB_PROCESS &&
-	    climb->now_s - climb->fall.at_s < EXIT_S))
+	/* A server releases its resources before its exit is noticed. */
+	if (fall->level == 0 || (!repaired && climb->nature != CLIMB_PLAIN &&
+	    climb->now_s - fall->at_s < EXIT_S))
 		return;
-	if (climb->repairing)
-		routine->resting_level = 0;
-	if (!repaired)
-		routine_add_peak(routine, climb->fall.level, climb->fall.pace,
-		    growth_shift(climb->limit, UNRESTED_LEVEL_MAX));
 	/* A leak also pauses while its server is drained for the restart. */
-	else if (climb->doubted && routine->stopped > 0)
-		routine->stopped--;
-	climb->awaits_restart = climb->doubted = false;
+	if (climb->repairing || (climb->restarted && !fall->settled)) {
+		routine->resting_level = 0;
+		if (climb->doubted && routine->stopped > 0)
+			routine->stopped--;
+	}
+	/* An operator may stop a writer, and delete its files a bit later. */
+	if (climb->nature == CLIMB_PLAIN && climb->doubted && !fall->settled)
+		routine->resting_level = MIN(routine->resting_level,
+		    UNRESTED_LEVEL_MAX);
+	/* A restart releases more than a garbage collection does. */
+	if (!repaired && (climb->nature != CLIMB_PROCESS ||
+	    climb->level >= RESTART_SHARE * fall->level))
+		routine_add_peak(routine, fall->level, fall->pace, false);
+	climb->doubted = false;
 	climb->fall.level = 0;
 }
 
@@ -174,7 +174,9 @@ record_fall(struct climb *climb)
 {
 	if (climb->fall.level == 0)
 		climb->fall = (struct climb_fall){ (uint8_t)climb->peak_level,
-			(uint8_t)get_peak_pace(climb), climb->now_s };
+			(uint8_t)get_peak_pace(climb),
+			climb->now_s - climb->peak_s >= SETTLED_S,
+			climb->now_s };
 	climb->active = false;
 	climb->active_pace = 0;
 	climb->percent_s = 0;
@@ -226,13 +228,11 @@ record_rest(struct climb *climb)
 	struct routine *routine = &climb->routine;
 	double rest_s = fmax(REST_PERCENT * climb->percent_s, REST_MIN_S);
 
-	/* A restart soon after a warning is a repair, and proves nothing. */
-	if (climb->awaits_restart ||
-	    (climb->doubted && climb->nature == CLIMB_PROCESS))
-		rest_s = fmax(rest_s, REST_WARNED_S);
+	if (climb->fall.level != 0)
+		return;
 	if (climb->level <= routine->resting_level - FALL_PERCENT) {
 		routine_add_peak(routine, routine->resting_level,
-		    routine->resting_pace, ROUTINE_RESTED);
+		    routine->resting_pace, true);
 		routine->resting_level = 0;
 	} else if (climb->level > routine->resting_level)
 		routine->resting_level = 0;
@@ -240,7 +240,6 @@ record_rest(struct climb *climb)
 	    climb->now_s - climb->peak_s >= rest_s) {
 		routine->resting_level = (uint8_t)climb->peak_level;
 		routine->resting_pace = (uint8_t)get_peak_pace(climb);
-		climb->doubted = false;
 	}
 }
 

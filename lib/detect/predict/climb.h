@@ -69,11 +69,11 @@ struct climb {
 	float		limit;		/* the usage that counts as exhausted */
 	bool		repairing;	/* a fall is the work of a plan */
 	bool		bounded;	/* the growth has a size that fits */
-	/* Set by the caller if a server is blamed.  The next fall resets it. */
-	bool		awaits_restart;
+	bool		restarted;	/* a server has just exited */
 	/* The fall that has yet to be judged, unless its level is 0. */
 	struct climb_fall {
 		uint8_t		level, pace;
+		bool		settled;	/* it follows a long rest */
 		uint32_t	at_s;
 	}		fall;
 	/* A pause counts as a false warning, unless a repair follows. */

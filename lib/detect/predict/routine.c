@@ -27,7 +27,7 @@ routine_pace(double percent_s)
 }
 
 void
-routine_add_peak(struct routine *routine, int level, int pace, int level_max)
+routine_add_peak(struct routine *routine, int level, int pace, bool rested)
 {
 	struct routine_peak *peak;
 	int harmless = level;
@@ -35,8 +35,8 @@ routine_add_peak(struct routine *routine, int level, int pace, int level_max)
 	if (pace <= 0 || pace >= ROUTINE_PACES || level >= EXHAUSTED_LEVEL)
 		return;
 	peak = &routine->peaks[pace];
-	if (level_max != ROUTINE_RESTED) {
-		int cap = MAX(level_max, peak->harmless_level + 1);
+	if (!rested) {
+		int cap = MAX(UNRESTED_LEVEL_MAX, peak->harmless_level + 1);
 
 		harmless = MIN(level, peak->highest_level);
 		harmless = MIN(harmless, cap);

@@ -15,6 +15,12 @@
 /* Pace 0 is unknown, and each further pace is half as fast. */
 #define ROUTINE_PACES	18
 
+/*
+ * A leak that was repaired in time must still be reported below 90 %, so each
+ * further percent needs a further recurrence.
+ */
+#define UNRESTED_LEVEL_MAX	86
+
 /* Must be zeroed before first use.  The layout is part of a file format. */
 struct routine {
 	struct routine_peak {
@@ -34,13 +40,10 @@ struct routine {
 int	routine_pace(double percent_s);
 /*
  * Record a peak that the value has come back from.  If the growth had not come
- * to rest, an operator may have ended it, so it must occur twice to count,
- * and once more for each percent above level_max.  Otherwise, level_max is
- * ROUTINE_RESTED.
+ * to rest, an operator may have ended it, so it must occur twice to count.
  */
-#define ROUTINE_RESTED	(-1)
 void	routine_add_peak(struct routine *routine, int level, int pace,
-	    int level_max);
+	    bool rested);
 /* Return true if similar growth has stopped at or above about this level. */
 bool	routine_covers(const struct routine *routine, int level, int pace);
 /* Record whether the growth that caused a warning has reached its limit. */

@@ -25,15 +25,17 @@ static struct faults *faults;
 static struct reconciler *leader;
 static struct cluster_state *state;
 static struct sample sample;
-static struct sample_device gpu, disk;
+static struct sample_device gpu, disks[2];
 static struct backend_status backend;
 static int64_t now_ms;
 /* The usage of the resource under test, which is one of these metrics. */
 static double *percent;
 #define GPU_PERCENT	(&gpu.value[DEVICE_METRIC_used_share])
-#define DISK_PERCENT	(&disk.value[DEVICE_METRIC_used_share])
+#define DISK_PERCENT	(&disks[0].value[DEVICE_METRIC_used_share])
 #define LIMIT_PERCENT	(&backend.value[BACKEND_METRIC_memory_limit_used])
 static double disk_bytes;
+/* The size of the state directory's disk, relative to that of the store. */
+static double state_scale;
 /* The usage at which a download ends, or 0. */
 static double download_percent;
 /* The server holds the GPU's memory. */
@@ -67,17 +69,17 @@ begin(double *metric, double start_percent)
 	    NULL });
 	gpu = (struct sample_device){ .name = "gpu/0",
 		.kind = DROVER_DEVICE_KIND_GPU };
-	disk = (struct sample_device){ .name = DISK,
+	disks[0] = (struct sample_device){ .name = DISK,
 		.kind = DROVER_DEVICE_KIND_FILESYSTEM };
 	backend = (struct backend_status){ .name = "ollama", .server = 41,
 		.state = DROVER_BACKEND_STATE_UP };
 	for (size_t i = 0; i < NODE_METRICS; i++)
 		sample.node[i] = NAN;
 	for (size_t i = 0; i < DEVICE_METRICS; i++)
-		gpu.value[i] = disk.value[i] = NAN;
+		gpu.value[i] = disks[0].value[i] = NAN;
 	for (size_t i = 0; i < BACKEND_METRICS; i++)
 		backend.value[i] = NAN;
-	sample.devices = &disk;
+	sample.devices = disks;
 	sample.device_count = 1;
 	percent = metric;
 	*percent = start_percent;
@@ -125,7 +127,11 @@ step(void)
 
 	now_ms += 1000 * STEP_S;
 	sample.boottime_ns = sample.wall_ns = now_ms * NS_PER_MS;
-	disk.value[DEVICE_METRIC_free] = disk_bytes * (1 - *DISK_PERCENT / 100);
+	disks[0].value[DEVICE_METRIC_free] = disk_bytes *
+	    (1 - *DISK_PERCENT / 100);
+	disks[1] = disks[0];
+	strcpy(disks[1].name, "filesystem/state");
+	disks[1].value[DEVICE_METRIC_free] *= state_scale;
 	if (is_blamed)
 		gpu.value[DEVICE_METRIC_used] =
 		    backend.value[BACKEND_METRIC_memory_gpu] = *percent * GIB;
@@ -133,7 +139,7 @@ step(void)
 	if (download_percent > 0)
 		shortfall_check_download(faults, DISK, disk_bytes *
 		    fmax(download_percent - *percent, 0) / 100,
-		    disk.value[DEVICE_METRIC_free]);
+		    disks[0].value[DEVICE_METRIC_free]);
 	lead();
 	STATE_EACH(fault, state, FAULT)
 		if (fault_kind_is_predicted((unsigned int)fault->class) &&
@@ -366,6 +372,94 @@ growth_that_fits_a_small_disk_causes_no_warning(void)
 	CU_ASSERT_TRUE(grow(77, 780) < 77);
 }
 
+static void
+a_download_excuses_only_its_own_disk(void)
+{
+	for (int shared = 0; shared < 2; shared++) {
+		begin_small_disk(40);
+		state_scale = shared ? 1 : 0.9;
+		sample.device_count = 2;
+		rest(600);
+		download_percent = 77;
+		CU_ASSERT_EQUAL(grow(77, 780) > 80, shared);
+	}
+}
+
+static void
+a_job_on_a_small_disk_is_learned_in_two_runs(void)
+{
+	begin_small_disk(40);
+	for (int run = 0; run < 3; run++) {
+		CU_ASSERT_EQUAL(grow(77, 780) > 80, run == 2);
+		*percent = 40;
+		rest(3600);
+	}
+}
+
+/* Only trend_has_ended() may interrupt the warning, which then resumes. */
+static void
+a_dip_is_no_repair(void)
+{
+	begin(GPU_PERCENT, 38);
+	is_blamed = true;
+	rest(300);
+	CU_ASSERT_TRUE(grow(80, 600) < 80);
+	*percent -= 5;
+	CU_ASSERT_TRUE(grow(75.35, STEP_S) < 100);
+	(void)grow(83, 110);
+	CU_ASSERT_TRUE(grow(83.35, STEP_S) < 100);
+}
+
+/* The server unloads its model after the keep-alive, and keeps running. */
+static void
+a_peak_that_is_unloaded_is_learned(void)
+{
+	double *const metrics[] = { GPU_PERCENT, LIMIT_PERCENT };
+
+	for (size_t i = 0; i < ARRAY_SIZE(metrics); i++) {
+		begin(metrics[i], 20);
+		is_blamed = percent == GPU_PERCENT;
+		rest(600);
+		CU_ASSERT_TRUE(grow(85, 1800) < 85);
+		rest(300);
+		*percent = 20;
+		rest(600);
+		CU_ASSERT_TRUE(grow(85, 1800) > 85);
+	}
+}
+
+static void
+a_manual_cleanup_does_not_delay_the_next_warning(void)
+{
+	begin(DISK_PERCENT, 20);
+	rest(600);
+	for (int round = 0; round < 2; round++) {
+		CU_ASSERT_TRUE(grow(92, 1800) < 90);
+		rest(300);
+		*percent = 20;
+		rest(600);
+	}
+}
+
+static void
+a_crash_averts_nothing(void)
+{
+	static const enum fault_class classes[] = { FAULT_BACKEND_OOM,
+		FAULT_BACKEND_CRASH };
+
+	for (size_t i = 0; i < ARRAY_SIZE(classes); i++) {
+		const struct row_accuracy *row;
+
+		begin(LIMIT_PERCENT, 20);
+		rest(600);
+		CU_ASSERT_TRUE(grow(88, 1800) < 88);
+		faults_confirm(faults, classes[i], "ollama", "", "killed");
+		restart(20);
+		row = state_accuracy(state, FAULT_PREDICTED_BACKEND_MEM);
+		CU_ASSERT_TRUE(row == NULL || row->averted == 0);
+	}
+}
+
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(a_fast_leak_is_reported_again),
@@ -378,6 +472,12 @@ static const struct suite_test tests[] = {
 	TEST(a_forecast_says_when_its_growth_pauses),
 	TEST(a_small_disk_is_announced_two_minutes_ahead),
 	TEST(growth_that_fits_a_small_disk_causes_no_warning),
+	TEST(a_download_excuses_only_its_own_disk),
+	TEST(a_job_on_a_small_disk_is_learned_in_two_runs),
+	TEST(a_dip_is_no_repair),
+	TEST(a_peak_that_is_unloaded_is_learned),
+	TEST(a_manual_cleanup_does_not_delay_the_next_warning),
+	TEST(a_crash_averts_nothing),
 };
 
 SUITE_MAIN("detect-repair", tests)

@@ -52,8 +52,8 @@ struct foresight {
 	bool				 loads;
 	/* The object's main memory grows towards a known size that fits. */
 	bool				 growth_fits;
-	/* Until then, the growth of some memory is blamed on a server. */
-	int64_t				 blamed_until_ms;
+	/* Until then, the exit of a server may cause a release. */
+	int64_t				 restart_until_ms;
 	/* Until then, a plan may cause a release of any resource. */
 	int64_t				 repair_until_ms;
 	struct routines			 routines;
