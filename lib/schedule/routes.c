@@ -158,7 +158,7 @@ routes_add(struct routes *routes, struct backend *backend,
 	route->backend = backend;
 	route->model = model;
 	route->healthy_until_ms = INT64_MAX;
-	route->busy_ms = route->reported_ms = route->stats.shared_ms =
+	route->busy_ms = route->report.at_ms = route->stats.shared_ms =
 	    INT64_MIN;
 	route->server_limit = UINT16_MAX;
 	limit_init(&route->limits, &backend->server, 0);

@@ -341,9 +341,11 @@ struct sched_route {
 
 	/* The route is kept until this time, even if it is not listed. */
 	int64_t		admitted_ms;
-	uint16_t	reported;	/* in-flight count in the table */
-	/* When the others field was last updated. */
-	int64_t		reported_ms;
+	/* The table's count, and when the others field was last updated. */
+	struct {
+		uint16_t	in_flight;
+		int64_t		at_ms;
+	}		report;
 	struct route_replica replica;
 	struct route_memory memory;
 	struct route_prompts prompts;

@@ -119,11 +119,12 @@ update_load(struct sched_route *route, const struct schedule_model *given,
 	    given->in_flight : UINT16_MAX;
 	unsigned int own = route->in_flight;
 
-	if (route->reported_ms != INT64_MIN && reported == route->reported &&
-	    now_ms - route->reported_ms < REPORT_MS)
+	if (route->report.at_ms != INT64_MIN &&
+	    reported == route->report.in_flight &&
+	    now_ms - route->report.at_ms < REPORT_MS)
 		return;
-	route->reported = (uint16_t)reported;
-	route->reported_ms = now_ms;
+	route->report.in_flight = (uint16_t)reported;
+	route->report.at_ms = now_ms;
 	/* Our own last request must not seem to occupy the only slot. */
 	if (own == 0 && given->slots > 0 &&
 	    now_ms - route->prompts.freed_ms < REPORT_MS)
@@ -286,7 +287,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
     int64_t now_ms)
 {
 	const struct backend *backend = route->backend;
-	bool known = route->reported_ms != INT64_MIN;
+	bool known = route->report.at_ms != INT64_MIN;
 
 	route->listed = true;
 	route->kind = (uint8_t)backend->kind;
@@ -314,7 +315,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 		route->open = route->half_open = false;
 		route->others = given->in_flight < UINT16_MAX ?
 		    (uint16_t)given->in_flight : UINT16_MAX;
-		route->reported_ms = now_ms;
+		route->report.at_ms = now_ms;
 		limit_slots(&route->limits, backend->slots);
 		if (!known && given->limit > 0)
 			adopt_limit(route, given, now_ms);

@@ -24,8 +24,8 @@ remote_route(void)
 	scene_make(1);
 	route->is_local = false;
 	route->in_flight = 2;
-	route->reported_ms = NOW;
-	route->reported = 4;
+	route->report.at_ms = NOW;
+	route->report.in_flight = 4;
 	bed.options.node = "elsewhere";
 	GIVEN_BACKEND.slots = 0;
 	GIVEN_MODEL.in_flight = 5;
@@ -52,8 +52,8 @@ remote_load_and_limit_come_from_table(void)
 {
 	BASELINE(3, remote_route, load_of_others);
 	VARY(0, route->in_flight = 6);
-	VARY(0, route->reported = 5, bed.now_ms += 2999);
-	VARY(3, route->reported = 5, bed.now_ms += 3000);
+	VARY(0, route->report.in_flight = 5, bed.now_ms += 2999);
+	VARY(3, route->report.in_flight = 5, bed.now_ms += 3000);
 	VARY(3, GIVEN_MODEL.half_open = true);
 	CHECK(NOW, route->tried_ms);
 	VARY(3, GIVEN_MODEL.half_open = route->half_open = true);
@@ -78,7 +78,7 @@ static void
 inherited_route(void)
 {
 	scene_make(1);
-	route->reported_ms = INT64_MIN;
+	route->report.at_ms = INT64_MIN;
 	route->limits.value = LIMIT_START;
 	GIVEN_BACKEND.slots = 0;
 	GIVEN_MODEL.limit = 7;
@@ -95,7 +95,7 @@ limit_survives_router_but_not_server(void)
 	CHECK(true, route->slots.saturated);
 	CHECK(3, backend->previous);
 	VARY(7, backend->in_service = false);
-	VARY(4, route->reported_ms = NOW);
+	VARY(4, route->report.at_ms = NOW);
 	VARY(4, GIVEN_MODEL.limit = 0);
 	VARY(4, GIVEN_MODEL.limited_by = DROVER_LIMIT_NONE);
 	CHECK(4, route->limits.value);
@@ -103,7 +103,7 @@ limit_survives_router_but_not_server(void)
 	CHECK(false, route->slots.saturated);
 	VARY(9, GIVEN_MODEL.limited_by = DROVER_LIMIT_TARGET,
 	    bed.rule.tpot_ms = 60, backend->in_service = false);
-	VARY(4, route->reported_ms = NOW, route->slots.value = 9,
+	VARY(4, route->report.at_ms = NOW, route->slots.value = 9,
 	    backend->in_service = false);
 	CHECK(2, route->limits.value);
 }
