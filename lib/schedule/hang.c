@@ -179,6 +179,13 @@ search_elsewhere(struct schedule *schedule, const struct ticket *ticket,
 }
 
 static bool
+may_move(const struct ticket *ticket, int64_t now_ms)
+{
+	return !ticket_is_pinned(ticket) && replay_may_move(ticket, now_ms) &&
+	    ticket->retry.tries < ARRAY_SIZE(ticket->retry.tried);
+}
+
+static bool
 should_move(struct schedule *schedule, const struct ticket *ticket,
     int64_t now_ms)
 {
@@ -187,8 +194,7 @@ should_move(struct schedule *schedule, const struct ticket *ticket,
 	struct route_search search;
 	int64_t since_ms;
 
-	if (ticket_is_pinned(ticket) || !replay_may_move(ticket, now_ms) ||
-	    ticket->retry.tries == ARRAY_SIZE(ticket->retry.tried))
+	if (!may_move(ticket, now_ms))
 		return false;
 	if (route_is_hung(route))
 		return search_elsewhere(schedule, ticket,
@@ -237,9 +243,7 @@ check_stalled(struct schedule *schedule, const struct ticket *ticket,
 {
 	if (!has_grace(schedule, ticket->route, now_ms))
 		return TICKET_INTERRUPT;
-	return !ticket_is_pinned(ticket) && replay_may_move(ticket, now_ms) &&
-	    !schedule->options.once &&
-	    ticket->retry.tries < ARRAY_SIZE(ticket->retry.tried) &&
+	return may_move(ticket, now_ms) && !schedule->options.once &&
 	    search_elsewhere(schedule, ticket, now_ms).has_healthy ?
 	    TICKET_MOVE : TICKET_KEEP;
 }

@@ -127,7 +127,7 @@ replay_judge(const struct ticket *ticket, enum ticket_outcome outcome,
 	    (report->error == NULL || !report->error->is_crash))
 		return REPLAY_HARMLESS;
 	/* A provider's failure must not keep an alias from its next model. */
-	if (report->is_hosted)
+	if (route->backend->replay.is_hosted)
 		return REPLAY_HARMLESS;
 	is_hang = has_hung(ticket, outcome, now_ms);
 	if (((is_hang || route->backend->silent) && is_suspended(route)) ||

@@ -252,7 +252,6 @@ struct ticket_report {
 	bool			 resumes;
 	/* With TICKET_FAILED, the backend has hung rather than crashed. */
 	bool			 has_stalled;
-	bool			 is_hosted;	/* a provider's API */
 	/* With TICKET_SKIPPED, the table has an outdated digest. */
 	bool			 has_other_weights;
 };

@@ -309,10 +309,11 @@ policies_repair_at_once(const struct config *config,
     const struct cluster_state *state, const struct drover_backend_row *row,
     int64_t now_ms)
 {
-	const struct row_plan *plan;
+	struct row_plan plan = { .class = FAULT_BACKEND_STUCK,
+		.strategy = STRATEGY_BACKEND_RESTART };
+	const struct guard_case input = { .state = state, .plan = &plan,
+		.now_ms = now_ms };
 	const struct row_hold *hold;
-	char target[TARGET_BYTES];
-	int attempts = 0;
 
 	if ((row->repair != DROVER_REPAIR_COMMAND &&
 	    row->repair != DROVER_REPAIR_UNIT &&
@@ -320,16 +321,13 @@ policies_repair_at_once(const struct config *config,
 	    row->repair != DROVER_REPAIR_CONTAINER) ||
 	    !restarts_at_once(config))
 		return false;
-	target_of_backend(target, row->node, row->name);
+	target_of_backend(plan.target, row->node, row->name);
+	/* Unlike G10, count silences, because a silenced fault gets no plan. */
 	STATE_EACH(hold, state, HOLD)
 		if (hold->until_ms > now_ms &&
-		    target_is_held(hold->scope, row->node, target))
+		    target_is_held(hold->scope, row->node, plan.target))
 			return false;
-	STATE_EACH(plan, state, PLAN)
-		attempts += now_ms - plan->start_ms < GUARD_ATTEMPTS_MS &&
-		    plan_is_attempt_for(state, plan, FAULT_BACKEND_STUCK,
-		    target, "");
-	return attempts < GUARD_ATTEMPTS_MAX;
+	return guard_ask_one(&input, GUARD_ATTEMPTS).guard == GUARD_NONE;
 }
 
 bool

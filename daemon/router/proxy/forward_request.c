@@ -466,7 +466,6 @@ forward_send(struct forward *forward)
 	forward->request->server = upstream.server;
 	forward->in_remote_cluster = upstream.in_remote_cluster;
 	forward->kind = upstream.kind;
-	forward->ticket->report.is_hosted = upstream.hosted;
 	forward->request->response.state = DROVER_REQUEST_STATE_RUNNING;
 	forward->paused = false;
 	forward->outgoing = lines.failed ? NULL : upstream_start(worker,
