@@ -1,8 +1,8 @@
 /*
  * Move requests away from a backend that hangs, or refuse them if all do.  A
  * request is refused only if the hang is certain.  In a doubtful case it keeps
- * waiting, because it may still get a response.  Even a verdict can be wrong,
- * or end by itself, so it does not cut a response at once.
+ * waiting, because it may still get a response.  A diagnosed hang can also end
+ * by itself, so a running response gets a grace period before it is ended.
  */
 #include <stdio.h>
 
@@ -168,7 +168,7 @@ search_elsewhere(struct schedule *schedule, const struct ticket *ticket,
 	const struct sched_route *route = ticket->route;
 	struct ticket other = *ticket;
 
-	other.failures = ticket_foresee_move(ticket, now_ms);
+	other.failures = ticket_predict_move(ticket, now_ms);
 	if (ticket->attempt.began) {
 		ticket_require_weights(&other, route);
 		other.kinds = route->kind;

@@ -261,7 +261,7 @@ void	replay_begin(struct ticket *ticket, struct sched_route *route,
 /* Judge a running ticket's attempt, which has ended with this outcome. */
 enum replay_harm replay_judge(const struct ticket *ticket,
 	    enum ticket_outcome outcome, int64_t now_ms);
-/* Charge the harm, before the route ceases to count the attempt. */
+/* Add the harm to the ticket's failures.  Call before ticket_release(). */
 void	replay_end(struct ticket *ticket, enum ticket_outcome outcome,
 	    enum replay_harm harm, int64_t now_ms);
 /* Return whether a ticket with failures.hung_on must avoid the route. */
@@ -269,7 +269,7 @@ bool	replay_is_forbidden(const struct ticket *ticket,
 	    const struct sched_route *route);
 /*
  * Return whether a suspect must wait until another has left the backend, so
- * that a second failure convicts only one of them.
+ * that a second failure ends only one of them.
  */
 bool	replay_awaits_turn(const struct schedule *schedule,
 	    const struct ticket *ticket, const struct sched_route *route,

@@ -286,8 +286,8 @@ find_wait_end(const struct schedule *schedule, const struct ticket *ticket,
 }
 
 /*
- * A request that has outlasted one outage and meets a second waits for that
- * too.  A server that keeps failing does not extend the wait any further.
+ * Return the new end of the wait if the server has recovered and failed again,
+ * or else 0.  The wait is renewed only once, in case the server keeps failing.
  */
 static int64_t
 renew_wait(const struct schedule *schedule, struct ticket *ticket,

@@ -3,8 +3,9 @@
  *
  * A request is a suspect once a server has crashed or hung while running it,
  * unless it cannot be the cause.  A suspect is replayed only once, whether as a
- * retry, as a resumed response or on a fallback.  A hang takes a repair to end,
- * so its suspects are replayed only where the model can afford another.
+ * retry, as a resumed response or on a fallback.  A hang lasts until it is
+ * repaired, so its suspects are replayed only if a second hang would not leave
+ * the model without a replica for long.
  */
 #include "schedule/internal.h"
 
@@ -58,9 +59,9 @@ replay_begin(struct ticket *ticket, struct sched_route *route, int64_t now_ms)
 	route->backend->replay.running += attempt->is_replay;
 }
 
-/* Return whether the attempt was sent into a hang that has lasted since. */
+/* Return whether the route was hung at dispatch, and has stayed silent. */
 static bool
-has_come_late(const struct ticket *ticket)
+was_sent_to_hung(const struct ticket *ticket)
 {
 	const struct sched_route *route = ticket->route;
 
@@ -70,7 +71,7 @@ has_come_late(const struct ticket *ticket)
 
 /* Return whether the backend was unhealthy before the attempt. */
 static bool
-has_found_ailing(const struct ticket *ticket, enum ticket_outcome outcome)
+was_sent_to_unhealthy(const struct ticket *ticket, enum ticket_outcome outcome)
 {
 	const struct sched_route *route = ticket->route;
 	const struct backend *backend = route->backend;
@@ -104,8 +105,8 @@ has_hung(const struct ticket *ticket, enum ticket_outcome outcome,
 	    route_find_hang_ms(route) != 0)
 		return true;
 	/*
-	 * A request also leaves a lost node, a server with bad output, and one
-	 * that serves only others.
+	 * Not every move implies a hang: the node may be down, the output may
+	 * be invalid, or the server may be serving only other requests.
 	 */
 	return outcome == TICKET_MOVED && backend->in_service &&
 	    (backend->silent || !backend->unhealthy) &&
@@ -133,10 +134,10 @@ replay_judge(const struct ticket *ticket, enum ticket_outcome outcome,
 	if (((is_hang || route->backend->silent) && is_suspended(route)) ||
 	    (!ticket->attempt.began &&
 	    route->replay.finished < ticket->attempt.runs_at) ||
-	    has_found_ailing(ticket, outcome))
+	    was_sent_to_unhealthy(ticket, outcome))
 		return REPLAY_UNSEEN;
-	/* A runner that has replaced the hung one may have died of it. */
-	if (has_come_late(ticket))
+	/* The request may have crashed a runner that replaced the hung one. */
+	if (was_sent_to_hung(ticket))
 		return is_hang && outcome != TICKET_ERROR ? REPLAY_UNSEEN :
 		    REPLAY_CRASH;
 	return is_hang ? REPLAY_HANG : REPLAY_CRASH;
@@ -152,7 +153,7 @@ count_suspects(const struct sched_route *route)
 	return route->slots.known > 0 ? MIN(count, route->slots.known) : count;
 }
 
-/* The suspects of one hang end one after another. */
+/* Other suspects of the same hang may already have left the route. */
 static bool
 is_only_suspect(const struct ticket *ticket)
 {
@@ -197,7 +198,7 @@ replay_end(struct ticket *ticket, enum ticket_outcome outcome,
 	ticket->failures = add_harm(ticket, harm);
 	ticket->failures.has_met_failure |= harm != REPLAY_HARMLESS &&
 	    outcome != TICKET_UNREACHED;
-	/* A client that has given up may have sent the cause too. */
+	/* A request whose client has disconnected may also be the cause. */
 	if ((harm >= REPLAY_CRASH || outcome == TICKET_LEFT) &&
 	    !ticket->attempt.is_late && count_suspects(route) > 1)
 		route->replay.shared_ms = now_ms;
@@ -214,7 +215,7 @@ replay_review_crash(const struct sched_model *model, struct ticket *ticket)
 
 	for (uint32_t i = 0; i < model->count; i++) {
 		route = model->routes[i];
-		/* A hang that follows other requests is not this one's. */
+		/* If the route has been idle since, this is a new hang. */
 		if (route->id == ticket->failures.crashed_on &&
 		    route_find_hang_ms(route) != 0 && !is_suspended(route) &&
 		    !ticket->attempt.is_late &&
@@ -264,7 +265,7 @@ replay_is_forbidden(const struct ticket *ticket,
 		return true;
 	if (route->backend->replay.is_repairable || is_exempt(route))
 		return false;
-	/* The replica that it has left may not be known to hang yet. */
+	/* The previous replica counts as hung until it sends more output. */
 	for (uint32_t i = 0; i < model->count; i++) {
 		other = model->routes[i];
 		if (other != route && is_working(other) &&
@@ -299,7 +300,7 @@ replay_may_move(const struct ticket *ticket, int64_t now_ms)
 }
 
 struct ticket_failures
-ticket_foresee_move(const struct ticket *ticket, int64_t now_ms)
+ticket_predict_move(const struct ticket *ticket, int64_t now_ms)
 {
 	return ticket->state != TICKET_RUNS ? ticket->failures :
 	    add_harm(ticket, replay_judge(ticket, TICKET_MOVED, now_ms));

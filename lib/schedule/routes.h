@@ -294,13 +294,15 @@ struct route_stats {
 	struct histogram *ttft, *tpot;	/* NULL until the first sample */
 };
 
-/* What tells the suspects of a failure from other requests; see replay.c. */
+/* The state for finding the suspects of a failure; see replay.c. */
 struct route_replay {
 	/* Attempts that have ended without a failure of the server. */
 	uint64_t	finished;
-	int64_t		busy_ms;	/* when it last ceased to be idle */
-	int64_t		shared_ms;	/* when a suspect last left others */
-	uint16_t	late, non_streaming;	/* of the running attempts */
+	int64_t		busy_ms;	/* when the route last became busy */
+	/* When a suspect last ended while others were still running. */
+	int64_t		shared_ms;
+	/* The running attempts that have is_late, or that do not stream. */
+	uint16_t	late, non_streaming;
 };
 
 struct sched_route {

@@ -265,7 +265,8 @@ struct ticket_failures {
 	int64_t			 output_ms;	/* hung_on's last output */
 	unsigned int		 count;
 	bool			 was_alone;	/* the only suspect */
-	bool			 has_met_failure; /* even if it was excused */
+	/* A server failed during an attempt, whatever the cause. */
+	bool			 has_met_failure;
 };
 
 /* The scheduler's decision, which the caller may read. */
@@ -376,7 +377,7 @@ struct ticket_outage {
 	int64_t			 until_ms;	/* 0 before ticket_await() */
 	int64_t			 paused_ms;	/* no attempt before this */
 	int64_t			 held_ms;	/* start of the wait, or 0 */
-	int64_t			 returned_ms;	/* its latest end, or 0 */
+	int64_t			 returned_ms;	/* end of the last wait, or 0 */
 	/* The last backend, and when the table should show its failure. */
 	uint64_t		 failed_on;
 	int64_t			 noticed_ms;
@@ -676,7 +677,7 @@ enum ticket_state ticket_await(struct schedule *schedule,
  */
 bool	ticket_is_spent(const struct ticket *ticket);
 /* Return what the ticket's failures would be after TICKET_MOVED. */
-struct ticket_failures ticket_foresee_move(const struct ticket *ticket,
+struct ticket_failures ticket_predict_move(const struct ticket *ticket,
 	    int64_t now_ms);
 /* Return whether a client that repeated the request could do further harm. */
 bool	ticket_is_harmful(const struct ticket *ticket);

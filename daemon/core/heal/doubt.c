@@ -119,7 +119,7 @@ is_unchanged(const struct healer *healer, const struct service_backend *backend,
 
 /*
  * Check whether the server responds with an error that a restart is not known
- * to cure.  A condition that the checks have verified is judged by them.
+ * to cure.  A cause that the checks have verified is exempt.
  */
 static bool
 has_other_error(const struct diagnosis *diagnosis)

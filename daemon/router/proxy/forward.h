@@ -245,7 +245,7 @@ const char *forward_resume_rest(struct forward *forward, size_t *length);
  */
 bool	forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	    const char *why);
-/* Predict that result, and leave the response as it is. */
+/* Check whether forward_resume() would succeed, without changing anything. */
 bool	forward_can_resume(const struct forward *forward);
 /*
  * At the end of a stream, resume it if it is incomplete.  Returns false if it

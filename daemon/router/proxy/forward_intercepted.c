@@ -252,9 +252,9 @@ forward_intercepted_should_move(struct forward *forward)
 	    !find_own_replica(request, &own) || !own.is_hung ||
 	    !find_substitute(request, &needs))
 		return false;
-	/* The move may make it a suspect, which the substitute would refuse. */
+	/* After the move, the request may be a suspect with fewer choices. */
 	uv_mutex_lock(&dispatch->mutex);
-	failures = ticket_foresee_move(forward->ticket, dispatch_now_ms());
+	failures = ticket_predict_move(forward->ticket, dispatch_now_ms());
 	uv_mutex_unlock(&dispatch->mutex);
 	return has_healthy_replica(request, request->model, failures, &needs);
 }
