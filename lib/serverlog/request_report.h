@@ -6,6 +6,7 @@
 #ifndef DROVER_SERVERLOG_REQUEST_REPORT_H
 #define DROVER_SERVERLOG_REQUEST_REPORT_H
 
+#include <math.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -49,7 +50,29 @@ enum report_outcome {
 	REPORT_FAILED,		/* includes a stream that died as 200 */
 	/* An error or a cancellation is possible, but neither is proven. */
 	REPORT_UNKNOWN,
+	/*
+	 * The runner works, but was told to stop.  Either the client has left,
+	 * or the server has ended the response for its content.
+	 */
+	REPORT_STOPPED,
 	REPORT_OUTCOMES
+};
+
+enum report_phase {
+	REPORT_PHASE_UNKNOWN,
+	REPORT_LOADING,		/* its model */
+	REPORT_WAITING,		/* for a slot */
+	REPORT_READING,		/* the prompt */
+	REPORT_WRITING
+};
+
+/* The reason that the server gives for the end of a complete answer. */
+enum report_finish {
+	REPORT_FINISH_UNKNOWN,
+	REPORT_FINISH_STOP,
+	REPORT_FINISH_LIMIT,
+	REPORT_FINISH_TOOL,
+	REPORT_FINISHES
 };
 
 /* What the source does not show is NaN, or else 0, "" or NULL. */
@@ -77,11 +100,12 @@ struct request_report {
 	 */
 	double			 sent_tokens, kept_tokens;
 	bool			 is_truncated;
-	/*
-	 * Another request is known to have run meanwhile.  The tokens, and the
-	 * times of the prompt and the generation, may then be that request's.
-	 */
+	/* Another request is known to have run meanwhile. */
 	bool			 is_concurrent;
+	/* The client has left after the response had started, or may have. */
+	bool			 may_be_cut;
+	/* Why the result is what it is, if no error says so.  A constant. */
+	const char		*reason;
 	/* The request failed, and the server logged an error of its own. */
 	bool			 has_server_error;
 	const struct known_error *error;	/* that error, or a client's */
@@ -97,8 +121,16 @@ struct request_report {
 	/* The part of the prompt that is cached or read, and its share of 1. */
 	double			 read_tokens, read_share;
 	double			 context_tokens;	/* the most that fit */
+	enum report_phase	 phase;
+	/* A waiting request is behind so many, and the oldest has this ID. */
+	unsigned int		 ahead;
+	int64_t			 behind_id;
 
-	/* Only a server's port shows these, and started_ns at the end. */
+	/*
+	 * The request and its response were read, so the model is the one that
+	 * the client has named, and the members below are known.
+	 */
+	bool			 is_read;
 	char			 program[REPORT_PROGRAM_BYTES];
 	/* The server's error, without the client's data. */
 	char			 quotation[160];
@@ -108,10 +140,16 @@ struct request_report {
 	bool			 is_wrong_path;
 	/* The response is a stream, or else the request asks for one. */
 	bool			 is_streamed;
-	/* The server has reported no usage, so the tokens are estimates. */
+	/* The prompt's or the output's tokens are estimates. */
 	bool			 is_estimated;
 	/* The time to the first output, or to a whole response. */
 	double			 first_token_ms;
+	/* The limit and the context that the client has asked for, or 0. */
+	double			 asked_tokens, asked_context;
+	bool			 has_tools;
+	enum report_finish	 finish;
+	/* Besides reasoning, the response has no text and no tool call. */
+	bool			 is_empty;
 
 	/* The core sets the remaining members. */
 	enum request_source	 source;
@@ -143,18 +181,18 @@ report_is_error(const struct request_report *report)
 	    report->result == REPORT_CLIENT_ERROR;
 }
 
-/* The figures of such a request are its own, even if it is concurrent. */
+/* A client's timeout ends a request within 50 ms of a whole second. */
 static inline bool
-report_is_captured(const struct request_report *report)
+report_has_whole_seconds(const struct request_report *report)
 {
-	return report->source == SOURCE_CAPTURE;
+	return fabs(remainder(report->duration_ms, MS_PER_S)) <= 50;
 }
 
 /* Return the ID of the engine's task, or 0 if the log has shown none. */
 static inline int64_t
 report_get_task(const struct request_report *report)
 {
-	return report->task_id != 0 || report_is_captured(report) ?
+	return report->task_id != 0 || report->is_read ?
 	    report->task_id : report->id;
 }
 

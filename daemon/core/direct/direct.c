@@ -76,7 +76,7 @@ sample_backend(struct direct *direct, size_t which)
 	traffic->listener = backends->counts[which].listener_inode;
 	RECORD_EACH_ENDED(record, status) {
 		update_networks(direct->counts);
-		if (record->is_wrong_path && report_is_captured(record))
+		if (record->is_wrong_path && record->is_read)
 			direct_counts_list(direct->counts, status->name,
 			    record);
 		if (record->is_wrong_path ||

@@ -12,10 +12,6 @@
 #include "rules/target.h"
 #include "serverlog/log_path.h"
 
-/* A client's timeout ends a request this close to a whole second. */
-#define TIMER_SLACK_MS	50
-/* Ollama cuts longer durations to whole seconds. */
-#define PRECISE_MS	60000
 /* Even an editor seldom cancels a request this soon. */
 #define INSTANT_MS	50
 
@@ -23,30 +19,6 @@ static uint32_t
 count_tokens(double tokens)
 {
 	return (uint32_t)fmin(fmax(tokens, 0), UINT32_MAX);
-}
-
-static bool
-has_whole_seconds(const struct request_report *record)
-{
-	return fabs(remainder(record->duration_ms, MS_PER_S)) <= TIMER_SLACK_MS;
-}
-
-/*
- * Ollama logs an error status for a client that leaves before the response has
- * started.  A log without tokens does not show a client that leaves later.
- */
-static bool
-may_be_cut(const struct request_report *record)
-{
-	/* Some servers send the head of a stream before they start to work. */
-	if (record->result == REPORT_CANCELLED && report_is_captured(record))
-		return !isnan(record->first_token_ms);
-	if (record->result == REPORT_CANCELLED)
-		return record->status == 0 ? record->output_tokens > 0 :
-		    record->status < 400;
-	return record->result == REPORT_SERVED && !report_is_captured(record) &&
-	    isnan(record->output_tokens) && record->duration_ms < PRECISE_MS &&
-	    has_whole_seconds(record);
 }
 
 /*
@@ -114,9 +86,9 @@ describe_request(const struct direct_failures *failures,
 		.duration_ms = fmax(record->duration_ms, 0),
 		.age_ms = MAX(status->records->now_ns - record->ended_ns, 0) /
 		    NS_PER_MS,
-		.is_cut = may_be_cut(record), .is_logged = true };
+		.is_cut = record->may_be_cut, .is_logged = true };
 
-	if (!report_is_captured(record))
+	if (!record->is_read)
 		return request;
 	request.is_logged = false;
 	request.is_captured = true;
@@ -151,7 +123,7 @@ classify_timeout(const struct request_record *request,
 static bool
 is_irrelevant(const struct request_report *record)
 {
-	return report_is_captured(record) &&
+	return record->is_read &&
 	    (record->result == REPORT_UNKNOWN ||
 	    (record->is_wrong_path && record->path[0] == '\0' &&
 	    record->model[0] == '\0'));
@@ -166,7 +138,7 @@ static bool
 may_be_refusal(const struct backend_status *status,
     const struct request_report *record)
 {
-	return report_is_captured(record) && record->status == 500 &&
+	return record->is_read && record->status == 500 &&
 	    record->error == NULL && (record->duration_ms < INSTANT_MS ||
 	    (status->canaries && backend_status_serves(status, record->model)));
 }
@@ -237,7 +209,8 @@ direct_failures_record(struct direct_failures *failures,
 		if (request.model == NULL)
 			tracker_doubt_streaks(&failures->tracker, status->name,
 			    failures->now_ms);
-	} else if (record->result == REPORT_CANCELLED) {
+	} else if (record->result == REPORT_CANCELLED ||
+	    record->result == REPORT_STOPPED) {
 		if (!request.is_cut)
 			request.result = classify_timeout(&request, record);
 	} else if (record->result == REPORT_UNKNOWN && record->status >= 400) {
@@ -253,7 +226,7 @@ direct_failures_record(struct direct_failures *failures,
 		    record);
 	failure.has_timer = request_result_is_timeout(request.result) &&
 	    !request.cold && record->duration_ms >= STREAKS_WAIT_MS &&
-	    has_whole_seconds(record);
+	    report_has_whole_seconds(record);
 	(void)tracker_record(&failures->tracker, &request, failures->now_ms);
 }
 

@@ -6,6 +6,8 @@
 #include "serverlog/log_path.h"
 #include "text/token_speed.h"
 
+/* Ollama cuts longer durations to whole seconds. */
+#define PRECISE_MS		60000
 /* The router's counters are not trusted to be in range. */
 #define COUNT_MAX		1000000
 
@@ -217,6 +219,41 @@ report_progress(struct replica_records *records, struct request_report report,
 }
 
 /*
+ * Ollama logs an error status for a client that leaves before the response has
+ * started.  A log without tokens does not show a client that leaves later.
+ */
+static bool
+may_be_cut(const struct request_report *logged)
+{
+	if (logged->result == REPORT_CANCELLED ||
+	    logged->result == REPORT_STOPPED)
+		return logged->status == 0 ? logged->output_tokens > 0 :
+		    logged->status < 400;
+	return logged->result == REPORT_SERVED &&
+	    isnan(logged->output_tokens) && logged->duration_ms < PRECISE_MS &&
+	    report_has_whole_seconds(logged);
+}
+
+static const char *
+explain_logged(const struct request_report *logged)
+{
+	switch (logged->result) {
+	case REPORT_FAILED:
+		/* A request without a line has no status. */
+		return logged->status == 0 && logged->started_ns != 0 ?
+		    "the server exited during the request" : NULL;
+	case REPORT_STOPPED:
+		return "the log does not show which side ended the response";
+	case REPORT_UNKNOWN:
+		return logged->status >= 400 ? "the log does not show whether "
+		    "the client left or the server failed" :
+		    "the log does not show whether the response was complete";
+	default:
+		return NULL;
+	}
+}
+
+/*
  * A log without tokens shows a stream that dies as a success, so the next
  * request must have found the runner alive.
  */
@@ -234,6 +271,8 @@ sources_add_logged(struct replica_records *records,
 	    (is_warm && records->was_warm && records->listener == listener);
 	report.is_wrong_path = logged->path != NULL &&
 	    log_path_find_wrong(logged->path) != NULL;
+	report.may_be_cut = may_be_cut(logged);
+	report.reason = explain_logged(logged);
 	records->was_warm = is_warm;
 	records->listener = listener;
 	report_ended(records, &report, SOURCE_LOG);
@@ -257,6 +296,15 @@ sources_add_captured(struct replica_records *records,
 	/* The last interval of a stream is no measure of the response. */
 	report.speed = NAN;
 	report.is_complete &= report.result == REPORT_SERVED;
+	report.is_read = true;
+	/* Some servers send the head of a stream before they start to work. */
+	report.may_be_cut = report.result == REPORT_CANCELLED &&
+	    !isnan(report.first_token_ms);
+	if (report.result == REPORT_UNKNOWN)
+		report.reason = "capture has missed the end of the response";
+	else if (report.result == REPORT_FAILED && report.status < 400)
+		report.reason = "the server closed the connection before the "
+		    "response was complete";
 	report_ended(records, &report, SOURCE_CAPTURE);
 }
 
@@ -266,6 +314,7 @@ sources_add_captured_running(struct replica_records *records,
 {
 	struct request_report report = *captured;
 
+	report.is_read = true;
 	/* A request that waits in silence is not reported again. */
 	report.ended_ns = records->now_ns;
 	report.duration_ms = (double)MAX(report.ended_ns - report.started_ns,

@@ -86,7 +86,8 @@ count_usage(json_t *usage, const struct drover_request_row *row,
 	add_usage(usage, "errors", report_is_error(record));
 	add_usage(usage, "client_errors", result == REPORT_CLIENT_ERROR);
 	add_usage(usage, "abandoned", ending->is_abandoned);
-	add_usage(usage, "unknown_results", result == REPORT_UNKNOWN);
+	add_usage(usage, "unknown_results", result == REPORT_UNKNOWN ||
+	    result == REPORT_STOPPED);
 	if (!record->is_estimated || ending->has_response)
 		add_usage(usage, "prompt_tokens", row->prompt_tokens);
 	add_usage(usage, "cached_tokens", record->cached_tokens);
@@ -166,20 +167,6 @@ describe_rejection(struct drover_request_row *row,
 		    "the server rejected the request");
 }
 
-/* A log reports other finished requests without the time of their start. */
-static bool
-is_cut_by_exit(const struct request_report *record)
-{
-	return record->result == REPORT_FAILED && record->status == 0 &&
-	    record->started_ns != 0 && !report_is_captured(record);
-}
-
-static bool
-has_doubtful_figures(const struct request_report *record)
-{
-	return record->is_concurrent && !report_is_captured(record);
-}
-
 static void
 describe_result(struct drover_request_row *row,
     const struct request_report *record)
@@ -200,22 +187,16 @@ describe_result(struct drover_request_row *row,
 		    DROVER_REQUEST_OUTCOME_INTERRUPTED;
 		if (get_error(record) != NULL)
 			COPY(row->why, get_error(record));
-		else if (report_is_captured(record) && record->status < 400)
-			COPY(row->why, "the server closed the connection "
-			    "before the response was complete");
-		else if (is_cut_by_exit(record))
-			COPY(row->why, "the server exited during the request");
+		else if (record->reason != NULL)
+			COPY(row->why, record->reason);
 		else
 			str_fmt(row->why, sizeof(row->why), "the reason is "
 			    "unknown; see \"droverctl logs %s/%s\"",
 			    row->backend_node, row->backend);
-	} else if (record->result == REPORT_UNKNOWN) {
+	} else if (record->result == REPORT_UNKNOWN ||
+	    record->result == REPORT_STOPPED) {
 		row->state = DROVER_REQUEST_STATE_UNKNOWN;
-		COPY(row->why, report_is_captured(record) ?
-		    "capture has missed the end of the response" :
-		    record->status >= 400 ? "the log does not show "
-		    "whether the client left or the server failed" :
-		    "the log does not show whether the response was complete");
+		COPY(row->why, record->reason != NULL ? record->reason : "");
 	} else if (record->result == REPORT_CLIENT_ERROR) {
 		describe_rejection(row, record);
 	} else if (record->is_truncated) {
@@ -224,9 +205,6 @@ describe_result(struct drover_request_row *row,
 			str_add(row->why, sizeof(row->why),
 			    " from %.0f to %.0f tokens", record->sent_tokens,
 			    record->kept_tokens);
-	} else if (has_doubtful_figures(record) && record->output_tokens > 0) {
-		COPY(row->why,
-		    "the tokens may be those of a concurrent request");
 	} else if (record->load_ms > 0) {
 		str_fmt(row->why, sizeof(row->why),
 		    "loading the model took %.2f s",
@@ -247,8 +225,7 @@ describe_delay(struct drover_request_row *row,
 	} else if (record->load_ms >= fmax(least_ms, record->prompt_ms)) {
 		row->cause = DROVER_DELAY_LOAD;
 		row->cause_time = fmin(record->load_ms, record->duration_ms);
-	} else if (!has_doubtful_figures(record) &&
-	    record->prompt_ms >= least_ms &&
+	} else if (record->prompt_ms >= least_ms &&
 	    record->prompt_tokens >= LONG_PROMPT) {
 		row->cause = DROVER_DELAY_PROMPT;
 		row->cause_time = record->prompt_ms;
@@ -351,8 +328,7 @@ add_request(struct direct_counts *counts, const char *backend,
 	    llround(fmax(record->duration_ms, 0) * NS_PER_MS);
 	if (record->is_streamed)
 		row->ttft = record->first_token_ms;
-	else if (!has_doubtful_figures(record) &&
-	    record->duration_ms >= record->generation_ms)
+	else if (record->duration_ms >= record->generation_ms)
 		row->ttft = record->duration_ms - record->generation_ms;
 	row->early = !isnan(row->ttft);
 	describe_result(row, record);
@@ -532,7 +508,7 @@ direct_counts_add_running(struct direct_counts *counts,
 	row->state = DROVER_REQUEST_STATE_RUNNING;
 	row->outcome = DROVER_REQUEST_OUTCOME_NONE;
 	row->given = row->started = report->started_ns;
-	if (report_is_captured(report) && report->is_streamed)
+	if (report->is_streamed)
 		row->ttft = report->first_token_ms;
 	else if (report->generation_ms >= 0)
 		row->ttft = fmax(0, (double)(report->advanced_ns -

@@ -41,7 +41,7 @@ logged_work_measure(struct logged_work *work,
 		    1000 * report->output_tokens /
 		    (report->generation_ms + unexplained_ms));
 	/* A response can count cached tokens without saying so. */
-	if (report_is_captured(report) && isnan(report->cached_tokens))
+	if (report->is_read && isnan(report->cached_tokens))
 		return;
 	if (tokens >= PROMPT_TOKENS_MIN && report->prompt_ms > 0)
 		work->prompt_speed = 1000 * tokens /

@@ -526,7 +526,7 @@ read_ended(struct backend_waiting *waiting, const struct backend_status *status)
 		if (report->result == REPORT_SERVED) {
 			/* The figures may be those of another model. */
 			if (report->is_concurrent &&
-			    !report_is_captured(report) &&
+			    !report->is_read &&
 			    status->value[BACKEND_METRIC_models_loaded] > 1)
 				continue;
 			model = get_asked_model(waiting, status, report->model);
@@ -560,7 +560,7 @@ waiting_read_record(struct backend_waiting *waiting,
 		return;
 	RECORD_EACH_RUNNING(report, status) {
 		/* It may be waiting for a slot or a load, unlike a task. */
-		if (report_is_captured(report))
+		if (report->is_read)
 			continue;
 		waiting->has_stalled |= status->records->now_ns -
 		    report->advanced_ns >= POLL_LAG_NS;

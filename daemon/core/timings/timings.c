@@ -215,7 +215,7 @@ add_direct(struct timings *timings, struct timed_backend *backend,
 		    !sources_convert_record(record, &timing))
 			continue;
 		/* The logged speed may be that of another model. */
-		if (record->is_concurrent && !report_is_captured(record) &&
+		if (record->is_concurrent && !record->is_read &&
 		    status->value[BACKEND_METRIC_models_loaded] > 1)
 			timing.tokens = NAN;
 		add_response(timings, backend, status, record->model, &timing,
