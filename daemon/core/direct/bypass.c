@@ -6,8 +6,8 @@
 
 #include "config/backend_kind.h"
 #include "core/publish/row_text.h"
-#include "core/sample/capture_watch.h"
-#include "core/sample/log_watch.h"
+#include "core/direct/capture_watch.h"
+#include "core/direct/log_watch.h"
 #include "core/servers/acting_plan.h"
 #include "effector/log_request.h"
 #include "intercept/record.h"

@@ -15,7 +15,7 @@
 #include "core/faults/direct_failures.h"
 #include "core/faults/faults_parts.h"
 #include "core/publish/row_text.h"
-#include "core/sample/capture_watch.h"
+#include "core/direct/capture_watch.h"
 #include "core/sample/direct_counts.h"
 #include "lib/json_get.h"
 #include "lib/util.h"

@@ -1,5 +1,5 @@
 /* Test the core's side of a followed log, in virtual time. */
-#include "core/sample/log_watch.h"
+#include "core/direct/log_watch.h"
 
 #include <math.h>
 #include <stdlib.h>

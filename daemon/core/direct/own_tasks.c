@@ -1,4 +1,4 @@
-#include "core/sample/own_tasks.h"
+#include "core/direct/own_tasks.h"
 
 #include <math.h>
 #include <stdlib.h>

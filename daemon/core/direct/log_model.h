@@ -1,6 +1,6 @@
 /* Names the model of a logged request, if that is certain.  Does no I/O. */
-#ifndef DROVER_CORE_SAMPLE_LOG_MODEL_H
-#define DROVER_CORE_SAMPLE_LOG_MODEL_H
+#ifndef DROVER_CORE_DIRECT_LOG_MODEL_H
+#define DROVER_CORE_DIRECT_LOG_MODEL_H
 
 #include "collect/backend.h"
 #include "serverlog/log_wire.h"

@@ -1,4 +1,4 @@
-#include "core/sample/log_model.h"
+#include "core/direct/log_model.h"
 
 #include <math.h>
 #include <stdlib.h>

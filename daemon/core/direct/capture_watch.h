@@ -2,8 +2,8 @@
  * Keeps a reader on the port of one local backend; see capture/wire.h.  Its
  * messages are read as they arrive, because a tick's worth can fill the socket.
  */
-#ifndef DROVER_CORE_SAMPLE_CAPTURE_WATCH_H
-#define DROVER_CORE_SAMPLE_CAPTURE_WATCH_H
+#ifndef DROVER_CORE_DIRECT_CAPTURE_WATCH_H
+#define DROVER_CORE_DIRECT_CAPTURE_WATCH_H
 
 #include <uv.h>
 

@@ -1,4 +1,4 @@
-#include "core/sample/log_running.h"
+#include "core/direct/log_running.h"
 
 #include <math.h>
 

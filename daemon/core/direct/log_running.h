@@ -2,10 +2,10 @@
  * Keeps the tasks that a log shows as running, and finds the direct ones among
  * them.  Does no I/O.  All times are UNIX times.
  */
-#ifndef DROVER_CORE_SAMPLE_LOG_RUNNING_H
-#define DROVER_CORE_SAMPLE_LOG_RUNNING_H
+#ifndef DROVER_CORE_DIRECT_LOG_RUNNING_H
+#define DROVER_CORE_DIRECT_LOG_RUNNING_H
 
-#include "core/sample/log_model.h"
+#include "core/direct/log_model.h"
 
 /* Zero it before use. */
 struct log_running {

@@ -3,8 +3,8 @@
  * llama-server, whose log names no client.  Does no I/O.  All times are UNIX
  * times in nanoseconds.
  */
-#ifndef DROVER_CORE_SAMPLE_OWN_TASKS_H
-#define DROVER_CORE_SAMPLE_OWN_TASKS_H
+#ifndef DROVER_CORE_DIRECT_OWN_TASKS_H
+#define DROVER_CORE_DIRECT_OWN_TASKS_H
 
 #include "serverlog/request_report.h"
 

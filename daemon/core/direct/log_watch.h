@@ -1,11 +1,11 @@
 /* Keeps the log of one local backend followed, and judges what it yields. */
-#ifndef DROVER_CORE_SAMPLE_LOG_WATCH_H
-#define DROVER_CORE_SAMPLE_LOG_WATCH_H
+#ifndef DROVER_CORE_DIRECT_LOG_WATCH_H
+#define DROVER_CORE_DIRECT_LOG_WATCH_H
 
-#include "core/sample/log_model.h"
-#include "core/sample/log_running.h"
+#include "core/direct/log_model.h"
+#include "core/direct/log_running.h"
 #include "core/sample/log_stream.h"
-#include "core/sample/own_tasks.h"
+#include "core/direct/own_tasks.h"
 #include "core/sample/server_log.h"
 
 struct log_watch_input {

@@ -1,4 +1,4 @@
-#include "core/sample/capture_watch.h"
+#include "core/direct/capture_watch.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

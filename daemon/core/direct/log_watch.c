@@ -1,4 +1,4 @@
-#include "core/sample/log_watch.h"
+#include "core/direct/log_watch.h"
 
 #include <math.h>
 #include <stdlib.h>
