@@ -53,58 +53,6 @@ claim_truncation(struct log_tracker *tracker, struct log_pending *request)
 	}
 }
 
-/* Check whether a request was served without a runner, as by a cloud model. */
-static bool
-lacks_task(const struct log_tracker *tracker, const struct log_pending *request)
-{
-	const struct request_report *record = &request->entry.record;
-
-	return tracker->status.has_tokens && !request->has_task &&
-	    record->result == REPORT_SERVED &&
-	    !log_path_embeds(record->path);
-}
-
-/* A request without a prompt loads or unloads a model, and has no task. */
-static bool
-is_empty(const struct log_tracker *tracker, const struct log_pending *request)
-{
-	const struct request_report *record = &request->entry.record;
-
-	return lacks_task(tracker, request) &&
-	    (strcmp(record->path, "/api/generate") == 0 ||
-	    strcmp(record->path, "/api/chat") == 0) &&
-	    (record->duration_ms < EMPTY_MS || record->load_ms > 0);
-}
-
-/*
- * Ollama also logs status 500 for a client that leaves, or 502 if the model is
- * in the cloud.  It can also stop a runner before that has logged the end of
- * its task.  None of these proves a failure.
- */
-static void
-require_evidence(const struct log_tracker *tracker, struct log_pending *request)
-{
-	struct request_report *record = &request->entry.record;
-
-	/*
-	 * Ollama rejects an embedding request either at once or in a task.  A
-	 * late status 400 without a task may mean that the client has left.
-	 */
-	if (record->result == REPORT_CLIENT_ERROR && !request->has_task &&
-	    log_claim_may_be_cancelled(record) &&
-	    record->duration_ms >= EMPTY_MS &&
-	    tracker->loading_ms < request->start_ms)
-		record->result = REPORT_UNKNOWN;
-	if (record->result != REPORT_FAILED || record->has_server_error ||
-	    record->kind != REPORT_OF_REQUEST || request->has_failed_task)
-		return;
-	if (request->is_cut && tracker->dead_ms >= request->start_ms)
-		record->has_server_error = true;
-	else if (request->is_cut || record->status == STATUS_ERROR ||
-	    record->status == STATUS_CLOUD_ERROR)
-		record->result = REPORT_UNKNOWN;
-}
-
 static void
 finish_oldest(struct log_tracker *tracker)
 {
@@ -182,32 +130,6 @@ awaits_request(const struct log_tracker *tracker, int64_t now_ms)
 	return false;
 }
 
-/*
- * A cancellation can be late, and Ollama logs a killed runner only at the next
- * request for its model.  If neither follows soon, the core decides.
- */
-static bool
-awaits_death(struct log_tracker *tracker, int64_t now_ms)
-{
-	struct log_pending *oldest = get_pending(tracker, 0), *request;
-
-	if (!oldest->has_task)
-		log_claim_last(tracker, oldest);
-	if (!oldest->is_cut || oldest->entry.record.has_server_error ||
-	    llabs(now_ms - oldest->end.ms) >= CUT_MS ||
-	    tracker->dead_ms >= oldest->start_ms ||
-	    tracker->launched_ms > oldest->end.ms ||
-	    tracker->previous_end.ms > oldest->end.ms + HOLD_MS)
-		return false;
-	/* The runner's other tasks must not seem to run meanwhile. */
-	for (size_t i = 1; i < tracker->pending_count; i++) {
-		request = get_pending(tracker, i);
-		if (!request->has_task && now_ms - request->end.ms >= HOLD_MS)
-			log_claim_last(tracker, request);
-	}
-	return true;
-}
-
 void
 log_tracker_advance(struct log_tracker *tracker, int64_t now_ms)
 {
@@ -281,23 +203,6 @@ judge_request(struct log_tracker *tracker, struct log_pending *request)
 	/* A crash belongs to the load only until a request has failed. */
 	if (record->status >= 400 && has_load)
 		tracker->load.start.line = 0;
-}
-
-/* Relate the newest request to the previous one that may have used a runner. */
-static void
-note_use(struct log_tracker *tracker, struct log_pending *request)
-{
-	int64_t gap_ms = tracker->now.ms - tracker->used_ms;
-
-	request->overlap_ms = request->entry.record.duration_ms -
-	    (double)gap_ms;
-	if (gap_ms >= tracker->slack_ms + LOG_EXPIRY_MS)
-		request->entry.window_ms = (unsigned int)tracker->slack_ms;
-	else
-		for (size_t i = 0; i < tracker->pending_count; i++)
-			if (get_pending(tracker, i)->end.ms >= tracker->used_ms)
-				get_pending(tracker, i)->entry.window_ms = 0;
-	tracker->used_ms = tracker->now.ms;
 }
 
 static void
@@ -512,46 +417,6 @@ note_error(struct log_tracker *tracker, const struct log_event *event)
 	while (!tracker->is_ollama && tracker->tasks.count > 0) {
 		tracker->tasks.list[0].result = REPORT_FAILED;
 		emit_task(tracker, tracker->tasks.list);
-	}
-}
-
-/* The request ends at once, and an engine can put its line first. */
-static void
-note_invalid_call(struct log_tracker *tracker)
-{
-	const struct log_tasks *tasks = &tracker->tasks;
-	struct log_pending *last;
-
-	tracker->invalid_call_ms = tracker->now.ms;
-	if (tracker->pending_count == 0 || tasks->count == 0)
-		return;
-	last = get_pending(tracker, tracker->pending_count - 1);
-	if (tracker->now.ms > last->end.ms + SWAP_MS ||
-	    !log_claim_ran_during(&tasks->list[tasks->count - 1], last))
-		return;
-	last->has_invalid_call = true;
-	tracker->invalid_call_ms = 0;
-}
-
-/*
- * If the newest runner is the only one, the tasks of the others are over.
- * Their requests claim them now, lest they take the new runner's first task.
- */
-static void
-note_runners(struct log_tracker *tracker, double count)
-{
-	struct log_task *task = tracker->tasks.list;
-	struct log_pending *request;
-
-	tracker->only_blob = count == 1 && tracker->load.start.line != 0 ?
-	    tracker->load.blob : 0;
-	for (size_t i = 0; count == 1 && i < tracker->tasks.count; i++, task++)
-		if (task->start.line < tracker->load.start.line)
-			task->may_have_ended = tracker->has_task_news = true;
-	for (size_t i = 0; count == 1 && i < tracker->pending_count; i++) {
-		request = get_pending(tracker, i);
-		if (request->end.line < tracker->load.start.line)
-			log_claim_last(tracker, request);
 	}
 }
 

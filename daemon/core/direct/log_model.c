@@ -1,7 +1,6 @@
 #include "core/direct/log_model.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 #include "config/backend_kind.h"
 #include "lib/util.h"
@@ -50,36 +49,6 @@ set_only(struct log_only_model *only, const char *name, int64_t now_ms)
 	only->since_ms = now_ms;
 }
 
-static const struct log_expiry *
-find_expiry(const struct log_model *models, int64_t expires_ns)
-{
-	for (size_t i = 0; i < LOG_EXPIRIES_MAX; i++)
-		if (models->expiries[i].expires_ns == expires_ns)
-			return &models->expiries[i];
-	return NULL;
-}
-
-static void
-update_expiries(struct log_model *models, const struct backend_status *status)
-{
-	struct log_expiry list[LOG_EXPIRIES_MAX] = { 0 };
-	const struct log_expiry *known;
-	size_t count = 0;
-
-	for (size_t i = 0; i < status->model_count && count < LOG_EXPIRIES_MAX;
-	    i++) {
-		if (status->models[i].expires_ns == 0)
-			continue;
-		known = find_expiry(models, status->models[i].expires_ns);
-		list[count++] = known != NULL ? *known : (struct log_expiry){
-			status->models[i].expires_ns,
-			models->was_listed ? models->now_ms : 0 };
-	}
-	memcpy(models->expiries, list, sizeof(list));
-	models->was_listed = status->state == DROVER_BACKEND_STATE_UP &&
-	    !status->first_round;
-}
-
 void
 log_model_update(struct log_model *models, const struct backend_status *status,
     int64_t now_ms)
@@ -89,8 +58,8 @@ log_model_update(struct log_model *models, const struct backend_status *status,
 	    JOB_GENERATING), now_ms);
 	set_only(&models->embedding, find_only(status, 0, true,
 	    JOB_EMBEDDING), now_ms);
-	models->now_ms = now_ms;
-	update_expiries(models, status);
+	models->was_listed = status->state == DROVER_BACKEND_STATE_UP &&
+	    !status->first_round;
 	models->has_remote = models->has_loaded = false;
 	for (size_t i = 0; i < status->model_count; i++) {
 		models->has_remote |= status->models[i].elsewhere;
@@ -99,36 +68,6 @@ log_model_update(struct log_model *models, const struct backend_status *status,
 	}
 	if (models->has_loaded)
 		models->loaded_ms = now_ms;
-}
-
-/*
- * When a runner becomes idle, Ollama sets its expiry to the time plus its
- * keep_alive.  That is unknown, so only whole minutes are recognized.
- */
-static const char *
-find_by_expiry(const struct log_model *models,
-    const struct backend_status *status, const struct log_entry *entry)
-{
-	int64_t from_ms = entry->record.ended_ns / NS_PER_MS - entry->window_ms;
-	const struct log_expiry *expiry;
-	const char *name = "";
-	int64_t kept_ms;
-
-	if (entry->window_ms == 0 || llabs(models->now_ms - from_ms) > LAG_MS)
-		return "";
-	for (size_t i = 0; i < status->model_count; i++) {
-		expiry = find_expiry(models, status->models[i].expires_ns);
-		if (expiry == NULL || expiry->seen_ms < from_ms)
-			continue;
-		kept_ms = expiry->expires_ns / NS_PER_MS - from_ms;
-		if (kept_ms < MINUTE_MS ||
-		    kept_ms % MINUTE_MS >= entry->window_ms + LOG_EXPIRY_MS)
-			continue;
-		if (name[0] != '\0')
-			return "";
-		name = status->models[i].name;
-	}
-	return name;
 }
 
 static const char *
@@ -200,5 +139,5 @@ log_model_find(const struct log_model *models,
 	if (is_settled && only->name[0] != '\0' &&
 	    (double)only->since_ms <= (double)end_ms - record->duration_ms)
 		return only->name;
-	return is_fresh ? find_by_expiry(models, status, entry) : "";
+	return "";
 }

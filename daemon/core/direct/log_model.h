@@ -5,8 +5,6 @@
 #include "collect/backend.h"
 #include "serverlog/log_wire.h"
 
-#define LOG_EXPIRIES_MAX	32
-
 /* Zero it before use. */
 struct log_model {
 	/* The only loaded model that suits some requests. */
@@ -14,11 +12,6 @@ struct log_model {
 		char	name[MODEL_NAME_BYTES];	/* "" if none or several */
 		int64_t	since_ms;		/* UNIX time */
 	}	any, generating, embedding;
-	/* The loaded models' expiries, and when each first appeared, or 0. */
-	struct log_expiry {
-		int64_t	expires_ns, seen_ms;
-	}	expiries[LOG_EXPIRIES_MAX];
-	int64_t	now_ms;
 	int64_t	loaded_ms;	/* when a model was last listed as loaded */
 	bool	has_remote, has_loaded, was_listed;
 };
