@@ -25,7 +25,7 @@ target_sources(drover-effector-room PRIVATE
 	unprivileged/container_parse.c unprivileged/environment_file.c
 	unprivileged/log_follower.c unprivileged/log_merge.c
 	unprivileged/log_seek.c unprivileged/log_tail.c
-	unprivileged/repair_files.c
+	unprivileged/repair_files.c unprivileged/runner_poll.c
 	unprivileged/server_definition.c unprivileged/server_files.c
 	unprivileged/store_request.c unprivileged/unit_parse.c
 	unprivileged/examine/analysis.c unprivileged/examine/check_failure.c

@@ -287,6 +287,13 @@ parse_attributes(const struct nlmsghdr *header, struct socket_seen *seen)
 	}
 }
 
+static bool
+is_poll(const struct socket_seen *seen)
+{
+	return IN6_IS_ADDR_V4MAPPED(&seen->remote.address) &&
+	    ntohl(seen->remote.address.s6_addr32[3]) == SOCKET_POLL_ADDRESS;
+}
+
 static void
 parse_socket(const struct dump *dump, const struct nlmsghdr *header)
 {
@@ -305,7 +312,7 @@ parse_socket(const struct dump *dump, const struct nlmsghdr *header)
 	seen.inode = message.idiag_inode;
 	seen.unread = message.idiag_rqueue;
 	parse_attributes(header, &seen);
-	if (!seen.intercepted || dump->wants_intercepted)
+	if ((!seen.intercepted || dump->wants_intercepted) && !is_poll(&seen))
 		dump->take(dump->context, &seen);
 }
 
@@ -652,7 +659,7 @@ netns_visit_sockets(int pid, int state, uint16_t port,
 			/* Listening sockets come first. */
 			if (state == LISTEN && seen.state != LISTEN)
 				break;
-			if (seen.state == state &&
+			if (seen.state == state && !is_poll(&seen) &&
 			    (port == 0 || seen.local.port == port))
 				visit(context, &seen);
 		}

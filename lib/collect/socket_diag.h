@@ -26,6 +26,12 @@
 /* The maximum number of ports in one dump. */
 #define SOCKET_DIAG_PORTS_MAX	256
 
+/*
+ * drover polls runners from this IPv4 address, which is 127.100.114.1.  Those
+ * connections are no requests, so the functions that list sockets omit them.
+ */
+#define SOCKET_POLL_ADDRESS	0x7f647201
+
 /* One end of a connection; an IPv4 address is ::ffff:a.b.c.d. */
 struct socket_end {
 	struct in6_addr	address;

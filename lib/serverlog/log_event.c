@@ -279,6 +279,11 @@ parse_structured(struct log_event *event, const char *at)
 		break;
 	case LOG_EVENT_LOAD:
 		event->blob = model_blob_id(strstr(at, " --model "));
+		event->port = (uint16_t)fmin(fmax(find_number(at, " --port "),
+		    0), UINT16_MAX);
+		/* A runner without a model only searches for GPUs. */
+		if (strstr(at, " --model ") == NULL)
+			event->kind = LOG_EVENT_NONE;
 		break;
 	case LOG_EVENT_LOADED:
 		event->ms = fmin(read_number(&at) * MS_PER_S, LOG_NUMBER_MAX);

@@ -11,7 +11,7 @@ enum log_event_kind {
 	LOG_EVENT_PULL,		/* the same members */
 	LOG_EVENT_PULL_ERROR,	/* text */
 	LOG_EVENT_START,	/* Ollama has started */
-	LOG_EVENT_LOAD,		/* blob, or 0 in a search for GPUs */
+	LOG_EVENT_LOAD,		/* blob and port, which may be 0 */
 	LOG_EVENT_LOADED,	/* ms */
 	LOG_EVENT_MODEL,	/* name, of the model that is being loaded */
 	LOG_EVENT_RUNNERS,	/* count */
@@ -88,6 +88,7 @@ struct log_event {
 	double			 share, speed;		/* likewise */
 	uint32_t		 blob;		/* see model_blob_id() */
 	uint32_t		 name;		/* see log_event_hash_name() */
+	uint16_t		 port;
 	int			 status;
 	const char		*path;		/* a constant */
 	/* These point into the line. */

@@ -13,6 +13,7 @@
 #define LOG_PATH_MARK	"drover"
 #define LOG_PATH_TEST	"/api/version?" LOG_PATH_MARK
 #define LOG_PATH_PULL	"/api/pull"
+#define LOG_PATH_EMBED	"/api/embed"
 #define LOG_PATH_BYTES	256
 
 static inline const char *

@@ -5,24 +5,42 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "serverlog/log_claim.h"
 #include "serverlog/log_path.h"
 
-/* llama-server checks once a second whether its client has left. */
+/* A container engine can swap lines of the two outputs that are this close. */
+#define SWAP_MS		300
+/* The line of a request follows those that explain it within this time. */
 #define HOLD_MS		2000
 /* The lines about one failure are at most this far apart. */
 #define FAILURE_MS	5000
-/* A request whose task has fallen silent waits this long for the reason. */
-#define CUT_MS		4000
+/* A task that has stopped or is over waits this long for its last lines. */
+#define RELEASE_MS	1000
+/* One that is cut off waits this long for the news of its runner's death. */
+#define CUT_MS		3000
+/* A runner logs the cancellation of an invalid call within this time. */
+#define CALL_MS		1000
+/* A task waits this long for the polls that name its runner. */
+#define ASSIGN_MS	(LOG_LATE_MS + 100)
+/* A task that writes logs its progress every 3 s. */
+#define WRITING_MS	5000
+/* The first task of a runner starts this soon after its load. */
+#define FIRST_TASK_MS	500
 /* A working runner logs the progress of a task at least this often. */
 #define PROGRESS_MS	30000
 /* A new follower reads the start of a load or a task again for this long. */
 #define REREAD_MS	120000
 /* The bytes per second that are compared with the catalogue. */
 #define MATCH_BYTES	16384
+#define STATUS_BAD_REQUEST	400
 #define STATUS_NOT_FOUND	404
-#define STATUS_ERROR		500
-#define STATUS_CLOUD_ERROR	502
+#define STATUS_CLIENT_LEFT	499
+#define STATUS_NOT_IMPLEMENTED	501
+
+static struct log_pending *
+get_pending(struct log_tracker *tracker, size_t i)
+{
+	return &tracker->pending[(tracker->first + i) % LOG_PENDING_MAX];
+}
 
 static void
 confirm_failure(const struct log_tracker *tracker,
@@ -34,70 +52,337 @@ confirm_failure(const struct log_tracker *tracker,
 		record->error = tracker->error;
 }
 
-static void
-claim_truncation(struct log_tracker *tracker, struct log_pending *request)
+/* Return the first unclaimed truncation to that size, or to any for NaN. */
+static const struct log_truncation *
+claim_truncation(struct log_tracker *tracker, int64_t since_ms, uint64_t line,
+    double kept)
 {
-	struct request_report *record = &request->entry.record;
 	struct log_truncation *cut = tracker->truncations;
 
 	for (size_t i = 0; i < LOG_TRUNCATIONS_MAX; i++, cut++) {
-		if (cut->at.line == 0 || cut->at.line > request->end.line ||
-		    cut->at.ms < request->start_ms ||
-		    fabs(record->prompt_tokens - cut->kept) > 1)
+		if (cut->at.line == 0 || cut->at.line > line ||
+		    cut->at.ms < since_ms || fabs(kept - cut->kept) > 1)
 			continue;
+		cut->at.line = 0;
+		return cut;
+	}
+	return NULL;
+}
+
+static void
+name_runner(struct log_tracker *tracker, struct log_task *task,
+    struct log_entry *entry)
+{
+	const struct log_runner *runner;
+
+	(void)log_runners_assign(&tracker->runners, &tracker->tasks, task);
+	runner = log_runners_find(&tracker->runners, task->runner);
+	if (runner == NULL)
+		return;
+	entry->blob = runner->blob;
+	entry->name = runner->name;
+}
+
+static void
+finish_task(struct log_tracker *tracker, struct log_pending *pending)
+{
+	struct log_task *task = log_tasks_find(&tracker->tasks,
+	    pending->task_line);
+	struct request_report *record = &pending->entry.record;
+	struct log_runner *runner;
+
+	if (task == NULL)
+		return;
+	record->may_be_cut = task->cancel_ms != 0;
+	name_runner(tracker, task, &pending->entry);
+	runner = log_runners_find(&tracker->runners, task->runner);
+	if (runner == NULL) {
+		if (task->start.ms - tracker->loading_ms < FIRST_TASK_MS)
+			record->load_ms = NAN;
+	} else if (task->start.ms - runner->loaded_ms <
+	    FIRST_TASK_MS + tracker->slack_ms) {
+		record->load_ms = runner->load_ms;
+		runner->load_ms = 0;
+	}
+}
+
+static void
+finish_request(struct log_tracker *tracker, struct log_pending *request)
+{
+	struct log_entry *entry = &request->entry;
+	struct request_report *record = &entry->record;
+	const struct log_truncation *cut;
+
+	if (!entry->has_run && !record->has_server_error)
+		entry->blob = entry->name = 0;
+	if (entry->has_run && !tracker->status.has_tokens &&
+	    (cut = claim_truncation(tracker, request->start_ms,
+	    request->end.line, NAN)) != NULL) {
 		record->is_truncated = true;
 		record->sent_tokens = cut->sent;
 		record->kept_tokens = cut->kept;
-		cut->at.line = 0;
-		return;
 	}
 }
 
 static void
 finish_oldest(struct log_tracker *tracker)
 {
-	struct log_pending *request = get_pending(tracker, 0);
-	struct log_entry *entry = &request->entry;
+	struct log_pending *pending = get_pending(tracker, 0);
+	struct log_entry *entry = &pending->entry;
 
-	log_claim_last(tracker, request);
-	/* Its task looks cancelled or served. */
-	if (request->has_invalid_call) {
-		entry->record.result = REPORT_FAILED;
-		entry->record.has_server_error = entry->has_run = true;
+	/* The warning about a call names nothing, so it can fit several. */
+	if (pending->is_suspect) {
+		entry->is_judged = true;
+		entry->record.has_server_error =
+		    tracker->suspects <= tracker->invalid_calls;
+		entry->has_run |= entry->record.has_server_error;
+		entry->record.result = entry->record.has_server_error ?
+		    REPORT_FAILED : REPORT_STOPPED;
 	}
-	require_evidence(tracker, request);
-	if (request->is_cut && tracker->dead_ms >= request->start_ms &&
-	    entry->record.error == NULL)
-		entry->record.error = known_error_find("runner_exited");
-	entry->awaits_exit = request->is_cut &&
-	    entry->record.result == REPORT_UNKNOWN &&
-	    tracker->load.start.line < request->end.line;
+	if (entry->record.kind == REPORT_OF_TASK)
+		finish_task(tracker, pending);
+	else if (entry->record.kind == REPORT_OF_REQUEST)
+		finish_request(tracker, pending);
 	entry->has_tasks = tracker->status.has_tokens;
-	if (lacks_task(tracker, request))
-		entry->has_run = false;
-	if (entry->has_run)
-		claim_truncation(tracker, request);
-	else if (!entry->record.has_server_error)
-		entry->blob = 0;
-	if (entry->is_marked && entry->record.kind == REPORT_OF_REQUEST) {
-		tracker->status.marked++;
-		tracker->status.marked_errors +=
-		    report_is_error(&entry->record);
-	} else if (!entry->is_marked && !is_empty(tracker, request))
-		tracker->emit(tracker->context, entry);
+	tracker->emit(tracker->context, entry);
 	tracker->status.position = entry->position;
 	/* Restarting the ring keeps most of its pages untouched. */
 	tracker->first = --tracker->pending_count == 0 ? 0 : tracker->first + 1;
 }
 
-/* Return how long later lines can change a request's entry. */
-static int64_t
-get_hold_ms(const struct log_pending *request)
+static struct log_entry
+make_entry(const struct log_tracker *tracker)
 {
-	if (!request->has_task)
-		return HOLD_MS;
-	return request->entry.blob == 0 && request->entry.window_ms != 0 ?
-	    request->entry.window_ms + LOG_EXPIRY_MS : 0;
+	struct log_entry entry = { .record = log_wire_empty_record(),
+		.position = tracker->position,
+		.loading_ms = tracker->loading_ms };
+
+	entry.record.ended_ns = tracker->position.ns;
+	entry.record.load_ms = 0;
+	return entry;
+}
+
+static struct log_pending *
+add_pending(struct log_tracker *tracker)
+{
+	struct log_pending *pending;
+
+	if (tracker->pending_count == LOG_PENDING_MAX)
+		finish_oldest(tracker);
+	pending = get_pending(tracker, tracker->pending_count++);
+	*pending = (struct log_pending){ .entry = make_entry(tracker),
+		.end = tracker->now };
+	return pending;
+}
+
+/*
+ * The tasks are in the same output as the warning, so they stand for their
+ * requests if they are logged.  A runner can be slow to notice the end.
+ */
+static void
+suspect_of_call(struct log_tracker *tracker, struct log_pending *pending)
+{
+	const struct request_report *record = &pending->entry.record;
+	int64_t delay_ms = record->ended_ns / NS_PER_MS -
+	    tracker->invalid_call_ms;
+	bool is_task = record->kind == REPORT_OF_TASK;
+
+	if (pending->is_suspect || is_task != tracker->status.has_tokens ||
+	    record->kind == REPORT_OF_PULL || log_path_embeds(record->path) ||
+	    record->result == REPORT_CLIENT_ERROR || delay_ms < -SWAP_MS ||
+	    delay_ms > (record->result == REPORT_STOPPED ? CALL_MS : SWAP_MS) ||
+	    tracker->invalid_call_ms < pending->start_ms)
+		return;
+	pending->is_suspect = true;
+	tracker->suspects++;
+}
+
+static void
+name_only_runner(const struct log_tracker *tracker, struct log_entry *entry)
+{
+	if (!tracker->load.is_alone)
+		return;
+	entry->blob = tracker->load.blob;
+	entry->name = tracker->load.name;
+}
+
+/* A sum that is cut in two belongs to no single request. */
+static void
+end_inputs(struct log_tracker *tracker, bool continues)
+{
+	struct log_entry *entry = &add_pending(tracker)->entry;
+
+	entry->record = tracker->inputs.sum;
+	entry->record.is_estimated = tracker->inputs.continues || continues;
+	entry->has_run = true;
+	if (tracker->load.start.ms * NS_PER_MS < entry->record.started_ns)
+		name_only_runner(tracker, entry);
+	tracker->inputs.sum.id = tracker->inputs.answered_ms = 0;
+	tracker->inputs.continues = continues;
+}
+
+static void
+add_input(struct log_tracker *tracker, const struct log_task *task)
+{
+	struct request_report *sum = &tracker->inputs.sum;
+
+	if (sum->id == 0) {
+		*sum = log_wire_empty_record();
+		log_tasks_describe(task, sum);
+		sum->path = LOG_PATH_EMBED;
+		sum->output_tokens = 0;
+	} else
+		sum->prompt_tokens += task->prompt_tokens;
+	sum->ended_ns = sum->advanced_ns = task->seen_ms * NS_PER_MS;
+}
+
+static void
+end_task(struct log_tracker *tracker, struct log_task *task)
+{
+	struct log_pending *pending;
+
+	task->end = tracker->now;
+	tracker->has_task_news = true;
+	if (task->is_child)
+		return;
+	if (task->result == REPORT_SERVED && isnan(task->output_tokens)) {
+		task->output_tokens = 0;
+		if (tracker->is_ollama) {
+			add_input(tracker, task);
+			return;
+		}
+	}
+	/* llama-server also cancels drover's polls, which have no slot. */
+	if (!tracker->is_ollama && task->result == REPORT_STOPPED &&
+	    task->cancel_line == task->start.line)
+		return;
+	pending = add_pending(tracker);
+	pending->task_line = task->start.line;
+	pending->entry.has_run = true;
+	pending->start_ms = task->start.ms;
+	log_tasks_describe(task, &pending->entry.record);
+	suspect_of_call(tracker, pending);
+}
+
+static void
+fail_task(struct log_tracker *tracker, struct log_task *task,
+    const struct known_error *error)
+{
+	task->result = REPORT_FAILED;
+	task->error = error;
+	if (task->over_ms == 0)
+		task->over_ms = tracker->now.ms;
+	end_task(tracker, task);
+}
+
+/* Return since when a task has been expected to end, or 0. */
+static int64_t
+get_due_ms(const struct log_task *task)
+{
+	if (task->end.line != 0 || log_tasks_is_running(task))
+		return 0;
+	if (task->result == REPORT_STOPPED)
+		return task->cancel_ms;
+	return isnan(task->output_tokens) ? task->over_ms : task->seen_ms;
+}
+
+static void
+find_orphans(struct log_tracker *tracker, int64_t now_ms)
+{
+	struct log_task *task;
+
+	LOG_TASK_EACH(task, &tracker->tasks) {
+		if (task->end.line != 0 ||
+		    !log_runners_have_left(&tracker->runners, task, false))
+			continue;
+		task->is_orphan = log_runners_have_left(&tracker->runners, task,
+		    true);
+		if (log_tasks_is_running(task)) {
+			task->over_ms = now_ms;
+			tracker->has_task_news = true;
+		}
+	}
+}
+
+/*
+ * End the tasks whose last lines are lost, as when Ollama evicts their runner.
+ * Returns the earliest time at which another one may have ended, or "now_ms".
+ */
+static int64_t
+end_due_tasks(struct log_tracker *tracker, int64_t now_ms)
+{
+	int64_t held_ms = now_ms, due_ms;
+	struct log_task *task;
+	bool is_cut;
+
+	tracker->runners.now_ms = now_ms != INT64_MAX ? now_ms : tracker->now.ms;
+	find_orphans(tracker, tracker->runners.now_ms);
+	LOG_TASK_EACH(task, &tracker->tasks) {
+		if ((due_ms = get_due_ms(task)) == 0)
+			continue;
+		is_cut = task->result == REPORT_SERVED &&
+		    isnan(task->output_tokens);
+		if (llabs(now_ms - due_ms) < (is_cut && !task->is_orphan ?
+		    CUT_MS : RELEASE_MS)) {
+			held_ms = MIN(held_ms, due_ms);
+			continue;
+		}
+		if (is_cut)
+			task->result = REPORT_UNKNOWN;
+		end_task(tracker, task);
+	}
+	return held_ms;
+}
+
+static bool
+has_running_task(const struct log_tracker *tracker, int64_t since_ms)
+{
+	const struct log_task *task;
+
+	LOG_TASK_EACH(task, &tracker->tasks)
+		if (log_tasks_is_running(task) && task->start.ms >= since_ms &&
+		    isnan(task->progress.written))
+			return true;
+	return false;
+}
+
+static void
+end_due_inputs(struct log_tracker *tracker, int64_t now_ms)
+{
+	int64_t last_ms = tracker->inputs.sum.ended_ns / NS_PER_MS;
+
+	if (tracker->inputs.sum.id == 0)
+		return;
+	if (now_ms == INT64_MAX || (llabs(now_ms - last_ms) >= SWAP_MS &&
+	    !has_running_task(tracker, last_ms - SWAP_MS)))
+		end_inputs(tracker, false);
+	else if (tracker->inputs.answered_ms != 0 &&
+	    llabs(now_ms - tracker->inputs.answered_ms) >= HOLD_MS)
+		end_inputs(tracker, now_ms - last_ms < SWAP_MS);
+}
+
+/* Check whether a later line or poll can still change an entry. */
+static bool
+must_wait(struct log_tracker *tracker, const struct log_pending *pending,
+    int64_t now_ms)
+{
+	/* The clock may also have been set back. */
+	int64_t age_ms = llabs(now_ms - pending->end.ms);
+	const struct log_runner *runner;
+	struct log_task *task;
+
+	if (age_ms < SWAP_MS + (pending->is_suspect ? CALL_MS : 0))
+		return true;
+	if (age_ms >= ASSIGN_MS ||
+	    (task = log_tasks_find(&tracker->tasks, pending->task_line)) ==
+	    NULL || log_runners_assign(&tracker->runners, &tracker->tasks, task))
+		return false;
+	LOG_RUNNER_EACH(runner, &tracker->runners)
+		if (runner->has_process && log_runner_lives(runner) &&
+		    (runner->answered_line < task->start.line ||
+		    now_ms - task->start.ms < LOG_LATE_MS))
+			return true;
+	return false;
 }
 
 static bool
@@ -116,42 +401,83 @@ is_within(int64_t line_ms, int64_t now_ms, int64_t limit_ms)
 static bool
 awaits_request(const struct log_tracker *tracker, int64_t now_ms)
 {
-	const struct log_task *task = tracker->tasks.list;
+	const struct log_task *task;
 
 	if (is_within(tracker->error_ms, now_ms, HOLD_MS) ||
 	    is_within(tracker->loading_ms, now_ms,
 	    is_loading(tracker) ? REREAD_MS : HOLD_MS))
 		return true;
-	for (size_t i = 0; i < tracker->tasks.count; i++, task++)
-		if (task->end.line == 0 ?
-		    is_within(task->start.ms, now_ms, REREAD_MS) :
-		    is_within(task->seen_ms, now_ms, HOLD_MS))
+	LOG_TASK_EACH(task, &tracker->tasks)
+		if (task->end.line == 0 &&
+		    is_within(task->start.ms, now_ms, REREAD_MS))
 			return true;
-	return false;
+	return tracker->inputs.sum.id != 0;
 }
 
 void
 log_tracker_advance(struct log_tracker *tracker, int64_t now_ms)
 {
-	const struct log_pending *request;
+	struct log_status *status = &tracker->status;
+	int64_t held_ms = end_due_tasks(tracker, now_ms);
 
-	while (tracker->pending_count > 0) {
-		request = get_pending(tracker, 0);
-		/* The clock may also have been set back. */
-		if (llabs(now_ms - request->end.ms) < get_hold_ms(request) ||
-		    awaits_death(tracker, now_ms))
-			return;
+	end_due_inputs(tracker, now_ms);
+	while (tracker->pending_count > 0 &&
+	    !must_wait(tracker, get_pending(tracker, 0), now_ms))
 		finish_oldest(tracker);
-	}
+	if (tracker->pending_count > 0)
+		held_ms = MIN(held_ms, get_pending(tracker, 0)->end.ms);
+	if (tracker->inputs.sum.id != 0)
+		held_ms = MIN(held_ms, tracker->inputs.answered_ms != 0 ?
+		    tracker->inputs.answered_ms : now_ms);
+	status->is_holding = held_ms != now_ms || tracker->pending_count > 0 ||
+	    tracker->inputs.sum.id != 0;
 	if (now_ms == INT64_MAX)
-		now_ms = tracker->now.ms;
+		held_ms = now_ms = tracker->now.ms;
+	status->through_ms = held_ms;
+	status->loading_blob = is_loading(tracker) ? tracker->load.blob : 0;
+	status->loading_name = is_loading(tracker) ? tracker->load.name : 0;
 	/*
 	 * The next follower needs all the lines that explain a request, but
 	 * must not return to a flood.
 	 */
-	if (!tracker->is_ollama || tracker->status.has_skipped ||
-	    !awaits_request(tracker, now_ms))
-		tracker->status.position = tracker->position;
+	if (tracker->pending_count == 0 && (!tracker->is_ollama ||
+	    status->has_skipped || !awaits_request(tracker, now_ms)))
+		status->position = tracker->position;
+}
+
+static enum report_outcome
+classify_status(int status)
+{
+	if (status == STATUS_CLIENT_LEFT)
+		return REPORT_CANCELLED;
+	if (status / 100 == 4 || status == STATUS_NOT_IMPLEMENTED)
+		return REPORT_CLIENT_ERROR;
+	return status >= 500 ? REPORT_FAILED : REPORT_SERVED;
+}
+
+/* Ollama logs status 400 if a client leaves a request for embeddings. */
+static bool
+is_refusal(const struct request_report *record)
+{
+	return record->result == REPORT_CLIENT_ERROR &&
+	    (record->status != STATUS_BAD_REQUEST ||
+	    !log_path_embeds(record->path));
+}
+
+/* A call can also prove invalid at the very end of its task. */
+static void
+note_invalid_call(struct log_tracker *tracker)
+{
+	bool is_open = false;
+
+	for (size_t i = 0; i < tracker->pending_count; i++)
+		is_open |= get_pending(tracker, i)->is_suspect;
+	if (!is_open && tracker->now.ms - tracker->invalid_call_ms > CALL_MS)
+		tracker->invalid_calls = tracker->suspects = 0;
+	tracker->invalid_calls++;
+	tracker->invalid_call_ms = tracker->now.ms;
+	for (size_t i = 0; i < tracker->pending_count; i++)
+		suspect_of_call(tracker, get_pending(tracker, i));
 }
 
 /* Explain a request's end from the lines that Ollama has logged during it. */
@@ -171,15 +497,8 @@ judge_request(struct log_tracker *tracker, struct log_pending *request)
 	    MAX(since_ms, tracker->now.ms - FAILURE_MS);
 	bool has_crashed = tracker->crash_ms >= since_ms;
 
-	if (record->result == REPORT_CLIENT_ERROR &&
-	    !log_claim_may_be_cancelled(record))
+	if (is_refusal(record))
 		return;
-	if (tracker->invalid_call_ms >= MAX(since_ms,
-	    tracker->now.ms - tracker->slack_ms - SWAP_MS) &&
-	    !log_path_embeds(record->path)) {
-		request->has_invalid_call = true;
-		tracker->invalid_call_ms = 0;
-	}
 	entry->has_run = record->result == REPORT_SERVED || has_crashed;
 	if (record->result == REPORT_SERVED) {
 		/* Another model's stream outlives the crash. */
@@ -195,37 +514,44 @@ judge_request(struct log_tracker *tracker, struct log_pending *request)
 		if (tracker->error_ms < since_ms)
 			tracker->error = NULL;
 		confirm_failure(tracker, record);
-		if (has_load)
+		if (has_load) {
 			entry->blob = tracker->load.blob;
-		else if (!has_crashed)
-			entry->blob = 0;
+			entry->name = tracker->load.name;
+		} else if (!has_crashed)
+			entry->blob = entry->name = 0;
 	}
 	/* A crash belongs to the load only until a request has failed. */
 	if (record->status >= 400 && has_load)
 		tracker->load.start.line = 0;
 }
 
+/* The first request that can have waited for a load is charged with it. */
+static void
+charge_load(struct log_tracker *tracker, struct log_pending *request)
+{
+	struct request_report *record = &request->entry.record;
+
+	/* The time of a load is rounded to 10 ms. */
+	if (!(tracker->load.ms > 0) || !request->entry.has_run ||
+	    request->start_ms > tracker->load.start.ms ||
+	    record->duration_ms + 10 < tracker->load.ms)
+		return;
+	record->load_ms = fmin(tracker->load.ms, record->duration_ms);
+	tracker->load.ms = 0;
+}
+
 static void
 add_request(struct log_tracker *tracker, const struct log_event *event)
 {
-	struct log_pending *request;
-	struct request_report *record;
+	struct log_pending *request = add_pending(tracker);
+	struct request_report *record = &request->entry.record;
 
-	if (tracker->pending_count == LOG_PENDING_MAX)
-		finish_oldest(tracker);
-	request = get_pending(tracker, tracker->pending_count++);
-	*request = (struct log_pending){ .end = tracker->now,
-		.start_ms = tracker->now.ms - (int64_t)event->ms -
-		    tracker->slack_ms -
-		    (event->ms >= 60 * MS_PER_S ? MS_PER_S : 0),
-		.entry = { .record = log_wire_empty_record(),
-		    .position = tracker->position, .blob = tracker->only_blob,
-		    .name = tracker->load.name,
-		    .loading_ms = tracker->loading_ms,
-		    .is_marked = event->is_marked } };
-	record = &request->entry.record;
+	/* Above a minute, a duration is cut to whole seconds. */
+	request->start_ms = tracker->now.ms - (int64_t)event->ms -
+	    tracker->slack_ms - (event->ms >= 60 * MS_PER_S ? MS_PER_S : 0);
+	request->entry.is_marked = event->is_marked;
 	record->status = event->status;
-	record->result = log_claim_classify(event->status);
+	record->result = classify_status(event->status);
 	record->path = event->path;
 	record->duration_ms = event->ms;
 	str_set(record->client, sizeof(record->client), event->client);
@@ -233,16 +559,22 @@ add_request(struct log_tracker *tracker, const struct log_event *event)
 		record->kind = REPORT_OF_PULL;
 		return;
 	}
-	record->load_ms = 0;
-	record->is_concurrent = tracker->previous_end.ms >
+	name_only_runner(tracker, &request->entry);
+	record->is_concurrent = tracker->used_ms >
 	    request->start_ms + 2 * tracker->slack_ms;
-	tracker->previous_end = tracker->now;
+	/* It can have waited until the previous request ended. */
+	record->wait_ms = fmax(event->ms -
+	    (double)(tracker->now.ms - tracker->used_ms), 0);
 	if (record->status != STATUS_NOT_FOUND)
-		note_use(tracker, request);
+		tracker->used_ms = tracker->now.ms;
 	else if (log_path_find_wrong(record->path) != NULL)
 		record->error = known_error_find("unknown_endpoint");
+	if (log_path_embeds(record->path) && tracker->inputs.sum.id != 0 &&
+	    tracker->inputs.answered_ms == 0)
+		tracker->inputs.answered_ms = tracker->now.ms;
 	judge_request(tracker, request);
-	log_claim_first(tracker, request);
+	charge_load(tracker, request);
+	suspect_of_call(tracker, request);
 }
 
 /* Ollama waits 32 s after the last attempt at a part of a download. */
@@ -266,91 +598,56 @@ explain_pull(struct log_tracker *tracker)
 	}
 }
 
-/* A llama-server of its own logs only tasks, so each one is a request. */
-static void
-emit_task(struct log_tracker *tracker, struct log_task *task)
+/* Without polls, an idle runner is the only sign that a task's end is lost. */
+static bool
+seems_to_run(const struct log_tracker *tracker, const struct log_task *task)
 {
-	struct log_entry entry = { .record = log_wire_empty_record(),
-		.position = tracker->position, .has_run = true };
-	struct request_report *record = &entry.record;
-	bool has_error = tracker->error_ms >= task->start.ms;
-	bool is_child = task->is_child;
-
-	record->load_ms = 0;
-	record->duration_ms = isnan(task->generation_ms) ?
-	    fmax((double)(tracker->now.ms - task->start.ms), 0) :
-	    log_tasks_get_work_ms(task);
-	log_tasks_move(&tracker->tasks, task, record);
-	if (record->result == REPORT_FAILED && has_error)
-		confirm_failure(tracker, record);
-	if (record->result == REPORT_SERVED && isnan(record->output_tokens))
-		record->output_tokens = 0;
-	if (!is_child)
-		tracker->emit(tracker->context, &entry);
-}
-
-/* Make an entry for a task whose request has no line. */
-static struct log_entry
-describe_task(const struct log_tracker *tracker, const struct log_task *task)
-{
-	struct log_entry entry = { .record = log_wire_empty_record(),
-		.position = tracker->position, .blob = tracker->only_blob,
-		.name = tracker->load.name, .loading_ms = tracker->loading_ms,
-		.has_run = true };
-
-	if (log_claim_is_of_load(tracker, task))
-		entry.blob = tracker->load.blob;
-	log_tasks_describe(task, &entry.record);
-	return entry;
+	return log_tasks_is_running(task) && !task->is_child &&
+	    (tracker->runners.has_answers || !task->precedes_idle ||
+	    tracker->now.ms - task->seen_ms < WRITING_MS);
 }
 
 size_t
-log_tracker_list_running(const struct log_tracker *tracker,
+log_tracker_list_running(struct log_tracker *tracker,
     struct log_entry entries[LOG_RUNNING_MAX])
 {
-	const struct log_task *task = tracker->tasks.list;
-	size_t count = 0;
+	struct log_entry *entry = entries;
+	struct log_task *task;
 
-	for (size_t i = 0; i < tracker->tasks.count && count < LOG_RUNNING_MAX;
-	    i++, task++) {
-		if (!log_tasks_is_running(task, tracker->now.ms))
+	LOG_TASK_EACH(task, &tracker->tasks) {
+		if (!seems_to_run(tracker, task) ||
+		    entry == entries + LOG_RUNNING_MAX)
 			continue;
-		entries[count] = describe_task(tracker, task);
-		entries[count++].is_running = true;
+		*entry = make_entry(tracker);
+		log_tasks_describe(task, &entry->record);
+		name_runner(tracker, task, entry);
+		entry->has_run = entry->is_running = true;
+		entry++;
 	}
-	return count;
-}
-
-/* Check whether a task was running when Ollama died. */
-static bool
-is_cut_off(const struct log_tracker *tracker, const struct log_task *task)
-{
-	/* A runner that outlives Ollama cancels its tasks. */
-	if (task->result == REPORT_CANCELLED)
-		return !task->is_child && tracker->answered_ms != 0 &&
-		    task->seen_ms > tracker->answered_ms;
-	return log_tasks_is_running(task, tracker->now.ms) && task->seen_ms >=
-	    MAX(tracker->answered_ms - PROGRESS_MS, tracker->dead_ms);
+	return (size_t)(entry - entries);
 }
 
 /* Ollama logs nothing about the requests that its own end has cut off. */
 static void
-fail_cut_tasks(struct log_tracker *tracker)
+note_start(struct log_tracker *tracker)
 {
-	const struct log_task *task = tracker->tasks.list;
-	struct log_entry entry;
+	struct log_task *task;
 
-	for (size_t i = 0; i < tracker->tasks.count; i++, task++) {
-		if (!is_cut_off(tracker, task))
-			continue;
-		entry = describe_task(tracker, task);
-		entry.is_cut_off = true;
-		entry.record.result = REPORT_FAILED;
-		entry.record.prompt_tokens = entry.record.read_tokens;
-		tracker->emit(tracker->context, &entry);
-	}
+	LOG_TASK_EACH(task, &tracker->tasks)
+		if (seems_to_run(tracker, task) && task->seen_ms >=
+		    MAX(tracker->answered_ms - PROGRESS_MS, tracker->dead_ms)) {
+			task->result = REPORT_UNKNOWN;
+			end_task(tracker, task);
+			get_pending(tracker, tracker->pending_count -
+			    1)->entry.is_cut_off = true;
+		}
+	log_tracker_advance(tracker, INT64_MAX);
+	log_runners_note_count(&tracker->runners, 0, 0, tracker->now.line);
 	tracker->tasks.count = 0;
 	tracker->has_task_news = true;
+	tracker->load.is_alone = false;
+	tracker->load.start.line = 0;
+	tracker->status.has_tokens = tracker->status.has_progress = false;
 }
 
 static bool
@@ -365,10 +662,14 @@ static void
 explain_late(struct log_tracker *tracker, enum report_outcome result)
 {
 	struct log_pending *last;
+	size_t i = tracker->pending_count;
 
-	if (tracker->pending_count == 0)
+	while (i > 0 && get_pending(tracker, i - 1)->entry.record.kind ==
+	    REPORT_OF_TASK)
+		i--;
+	if (i == 0)
 		return;
-	last = get_pending(tracker, tracker->pending_count - 1);
+	last = get_pending(tracker, i - 1);
 	if (last->entry.record.kind != REPORT_OF_REQUEST ||
 	    last->entry.record.result != REPORT_FAILED ||
 	    last->entry.record.has_server_error ||
@@ -376,7 +677,7 @@ explain_late(struct log_tracker *tracker, enum report_outcome result)
 	    tracker->load.start.line > last->end.line)
 		return;
 	last->entry.record.result = result;
-	last->entry.blob = 0;
+	last->entry.blob = last->entry.name = 0;
 	if (result == REPORT_FAILED)
 		confirm_failure(tracker, &last->entry.record);
 }
@@ -387,6 +688,7 @@ note_error(struct log_tracker *tracker, const struct log_event *event)
 	static const char key[] = " error=\"";
 	const struct known_error *error = NULL, *sent = NULL;
 	const char *value = strstr(event->text, key);
+	struct log_task *task;
 
 	if (may_match(tracker, event->text)) {
 		error = known_error_match_log(event->text);
@@ -414,10 +716,9 @@ note_error(struct log_tracker *tracker, const struct log_event *event)
 	    !str_has_prefix(value + strlen(key), "signal: killed\""))
 		tracker->status.crash = (struct log_crash){
 			.ns = tracker->position.ns, .error = tracker->error };
-	while (!tracker->is_ollama && tracker->tasks.count > 0) {
-		tracker->tasks.list[0].result = REPORT_FAILED;
-		emit_task(tracker, tracker->tasks.list);
-	}
+	LOG_TASK_EACH(task, &tracker->tasks)
+		if (!tracker->is_ollama && task->end.line == 0)
+			fail_task(tracker, task, tracker->error);
 }
 
 /*
@@ -431,41 +732,64 @@ is_of_earlier_load(const struct log_tracker *tracker,
 	int64_t launch_ms = tracker->now.ms - (int64_t)fmax(event->ms, 0);
 
 	return llabs(launch_ms - tracker->earlier_launch_ms) <
-	    llabs(launch_ms - tracker->launched_ms);
+	    llabs(launch_ms - tracker->status.launched_ms);
 }
 
 static void
 note_load(struct log_tracker *tracker, const struct log_event *event)
 {
-	/* A runner without a model only searches for GPUs. */
-	if (event->kind == LOG_EVENT_LOAD && event->blob == 0)
-		return;
+	struct log_runners *runners = &tracker->runners;
+	struct log_runner *runner;
+
 	tracker->loading_ms = tracker->now.ms;
+	tracker->has_task_news = true;
 	if (event->kind == LOG_EVENT_RUNNERS) {
-		note_runners(tracker, event->count);
+		tracker->load.is_alone = event->count == 1 &&
+		    tracker->load.start.line != 0;
+		if (event->count >= 1)
+			log_runners_note_count(runners, (size_t)event->count,
+			    tracker->load.runner, tracker->now.line);
+		find_orphans(tracker, tracker->now.ms);
 		return;
 	}
 	if (event->kind == LOG_EVENT_LOAD) {
+		tracker->earlier_launch_ms = tracker->status.launched_ms;
+		tracker->status.launched_ms = tracker->now.ms;
+		memset(&tracker->load, 0, sizeof(tracker->load));
 		tracker->load.start = tracker->now;
-		tracker->earlier_launch_ms = tracker->launched_ms;
-		tracker->launched_ms = tracker->now.ms;
-		tracker->load.end.line = 0;
 		tracker->load.blob = event->blob;
-		tracker->load.name = 0;
-		tracker->load.ms = 0;
-		tracker->only_blob = 0;
+		tracker->load.runner = log_runners_add(runners, event->port,
+		    event->blob, tracker->now.line);
 	} else if (is_loading(tracker) && !is_of_earlier_load(tracker, event)) {
 		tracker->load.end = tracker->now;
 		tracker->load.ms = event->ms;
+		runners->wants_scan = true;
+		runner = log_runners_find(runners, tracker->load.runner);
+		if (runner != NULL) {
+			runner->load_ms = event->ms;
+			runner->loaded_ms = tracker->now.ms;
+		}
 	}
 	/* A load that succeeds can log harmless errors. */
 	tracker->error_ms = tracker->crash_ms = 0;
 }
 
 static void
+note_model(struct log_tracker *tracker, uint32_t name)
+{
+	struct log_runner *runner = log_runners_find(&tracker->runners,
+	    tracker->load.runner);
+
+	if (tracker->load.name != 0 || runner == NULL)
+		return;
+	runner->name = tracker->load.name = name;
+}
+
+static void
 note_death(struct log_tracker *tracker, double wait_status)
 {
 	struct log_crash *crash = &tracker->status.crash;
+	struct log_task *task;
 
 	tracker->dead_ms = tracker->now.ms;
 	if (is_loading(tracker))
@@ -476,6 +800,13 @@ note_death(struct log_tracker *tracker, double wait_status)
 	crash->ns = tracker->position.ns;
 	crash->signal = WTERMSIG((int)fmin(fmax(wait_status, 0), UINT16_MAX));
 	tracker->has_task_news = true;
+	/* The line names no runner, so the others' tasks must be spared. */
+	LOG_TASK_EACH(task, &tracker->tasks)
+		if (task->end.line == 0 && task->result == REPORT_SERVED &&
+		    isnan(task->output_tokens) &&
+		    (task->over_ms != 0 || tracker->load.is_alone))
+			fail_task(tracker, task, crash->error != NULL ?
+			    crash->error : known_error_find("runner_exited"));
 }
 
 static void
@@ -500,13 +831,7 @@ apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 		explain_pull(tracker);
 		break;
 	case LOG_EVENT_START:
-		while (tracker->pending_count > 0)
-			finish_oldest(tracker);
-		fail_cut_tasks(tracker);
-		tracker->only_blob = 0;
-		tracker->load.start.line = 0;
-		tracker->status.has_tokens = false;
-		tracker->status.has_progress = false;
+		note_start(tracker);
 		break;
 	case LOG_EVENT_LOAD:
 	case LOG_EVENT_LOADED:
@@ -514,8 +839,7 @@ apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 		note_load(tracker, event);
 		break;
 	case LOG_EVENT_MODEL:
-		if (tracker->load.name == 0)
-			tracker->load.name = event->name;
+		note_model(tracker, event->name);
 		break;
 	case LOG_EVENT_TRUNCATION:
 		tracker->truncations[tracker->truncation_count++ %
@@ -540,6 +864,38 @@ apply_ollama_event(struct log_tracker *tracker, const struct log_event *event)
 	}
 }
 
+static void
+apply_task_event(struct log_tracker *tracker, const struct log_event *event)
+{
+	struct log_task *task = log_tasks_apply(&tracker->tasks, event,
+	    tracker->now);
+	const struct log_truncation *cut;
+
+	/* At a low verbosity, llama-server logs only its warnings. */
+	tracker->status.understood += !tracker->is_ollama &&
+	    (event->kind == LOG_EVENT_LAUNCH ||
+	    event->kind == LOG_EVENT_RELEASE);
+	tracker->status.has_tokens = tracker->has_task_news = true;
+	tracker->status.has_progress |= event->kind == LOG_EVENT_BATCH ||
+	    event->kind == LOG_EVENT_READING ||
+	    event->kind == LOG_EVENT_WRITING;
+	if (task == NULL)
+		return;
+	if (event->kind == LOG_EVENT_LAUNCH)
+		(void)log_runners_assign(&tracker->runners, &tracker->tasks,
+		    task);
+	if (event->kind == LOG_EVENT_PROMPT && (cut = claim_truncation(tracker,
+	    0, tracker->now.line, fmax(event->count, 0))) != NULL) {
+		task->is_truncated = true;
+		task->sent_tokens = cut->sent;
+		task->kept_tokens = cut->kept;
+	}
+	if (task->end.line == tracker->now.line &&
+	    (event->kind == LOG_EVENT_RELEASE ||
+	    event->kind == LOG_EVENT_TASK_ERROR))
+		end_task(tracker, task);
+}
+
 void
 log_tracker_add(struct log_tracker *tracker, const char *line,
     const struct log_position *position)
@@ -548,7 +904,8 @@ log_tracker_add(struct log_tracker *tracker, const char *line,
 	struct log_event event;
 	struct log_task *task;
 
-	log_tracker_advance(tracker, now_ms);
+	if (now_ms != tracker->now.ms)
+		log_tracker_advance(tracker, now_ms);
 	if (now_ms / MS_PER_S != tracker->now.ms / MS_PER_S)
 		tracker->matched_bytes = 0;
 	tracker->position = *position;
@@ -556,24 +913,11 @@ log_tracker_add(struct log_tracker *tracker, const char *line,
 	log_event_parse(&event, line);
 	if (event.kind == LOG_EVENT_TASK_ERROR && !may_match(tracker, line))
 		event.text = "";
-	if (event.kind >= LOG_EVENT_SLOT) {
-		/* At a low verbosity, llama-server logs only its warnings. */
-		tracker->status.understood += !tracker->is_ollama &&
-		    (event.kind == LOG_EVENT_LAUNCH ||
-		    event.kind == LOG_EVENT_RELEASE);
-		tracker->status.has_tokens = tracker->has_task_news = true;
-		tracker->status.has_progress |= event.kind == LOG_EVENT_BATCH ||
-		    event.kind == LOG_EVENT_READING ||
-		    event.kind == LOG_EVENT_WRITING;
-		task = log_tasks_apply(&tracker->tasks, &event, tracker->now);
-		if (task != NULL && !tracker->is_ollama)
-			emit_task(tracker, task);
-		else if (task != NULL)
-			log_claim_offer_task(tracker, task);
-		else if (event.kind == LOG_EVENT_TASK_CANCEL)
-			log_claim_note_cancel(tracker, event.task);
-	} else if (event.kind == LOG_EVENT_IDLE)
-		log_tasks_note_idle(&tracker->tasks);
+	if (event.kind >= LOG_EVENT_SLOT)
+		apply_task_event(tracker, &event);
+	else if (event.kind == LOG_EVENT_IDLE)
+		LOG_TASK_EACH(task, &tracker->tasks)
+			task->precedes_idle = true;
 	else if (event.kind == LOG_EVENT_SUPPRESSED)
 		tracker->status.has_skipped = true;
 	else if (event.kind == LOG_EVENT_ERROR ||

@@ -13,6 +13,11 @@
 	NUMBER(output_tokens) NUMBER(sent_tokens) NUMBER(kept_tokens) \
 	NUMBER(read_tokens) NUMBER(read_share) NUMBER(context_tokens)	\
 	NUMBER(speed)
+#define FLAGS(FLAG)							\
+	FLAG(record.is_truncated) FLAG(record.is_concurrent)		\
+	FLAG(record.has_server_error) FLAG(record.is_estimated)		\
+	FLAG(record.may_be_cut) FLAG(is_running) FLAG(is_cut_off)	\
+	FLAG(is_judged) FLAG(has_run) FLAG(has_tasks) FLAG(is_marked)
 
 struct request_report
 log_wire_empty_record(void)
@@ -46,32 +51,31 @@ json_t *
 log_wire_pack_entry(const struct log_entry *entry)
 {
 	const struct request_report *record = &entry->record;
-	json_t *object = json_pack("{s:o, s:i, s:i, s:s, s:s, s:b, s:b, s:b, "
-	    "s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:b, "
-	    "s:b}",
+	json_t *object = json_pack("{s:o, s:i, s:i, s:i, s:i, s:s, s:s, s:s, "
+	    "s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I}",
 	    "position", log_wire_pack_position(&entry->position),
+	    "kind", (int)record->kind, "phase", (int)record->phase,
 	    "result", (int)record->result, "status", record->status,
 	    "path", record->path, "client", record->client,
-	    "truncated", record->is_truncated,
-	    "concurrent", record->is_concurrent,
-	    "confirmed", record->has_server_error,
 	    "error", record->error != NULL ? record->error->name : "",
 	    "pull_error", pull_error_get(record->pull_error)->name,
 	    "blob", (json_int_t)entry->blob,
 	    "name", (json_int_t)entry->name,
-	    "window_ms", (json_int_t)entry->window_ms,
 	    "loading_ms", (json_int_t)entry->loading_ms,
 	    "id", (json_int_t)record->id,
 	    "started_ns", (json_int_t)record->started_ns,
 	    "advanced_ns", (json_int_t)record->advanced_ns,
-	    "running", entry->is_running, "cut_off", entry->is_cut_off,
-	    "awaits_exit", entry->awaits_exit,
-	    "tasks", entry->has_tasks, "ran", entry->has_run);
+	    "ended_ns", (json_int_t)record->ended_ns);
 
 	/* JSON has no NaN, so such a member is not set. */
 #define NUMBER(name)							\
 	(void)json_object_set_new(object, #name, json_real(record->name));
+#define FLAG(name)							\
+	if (entry->name)						\
+		(void)json_object_set_new(object, #name, json_true());
 	NUMBERS(NUMBER)
+	FLAGS(FLAG)
+#undef FLAG
 #undef NUMBER
 	return object;
 }
@@ -81,13 +85,16 @@ log_wire_pack_status(const struct log_status *status)
 {
 	const struct log_crash *crash = &status->crash;
 
-	return json_pack("{s:o, s:I, s:I, s:I, s:I, s:b, s:b, s:b, s:I, s:i, "
-	    "s:s}",
+	return json_pack("{s:o, s:I, s:I, s:I, s:b, s:I, s:I, s:I, s:b, s:b, "
+	    "s:b, s:I, s:i, s:s}",
 	    "position", log_wire_pack_position(&status->position),
 	    "source", (json_int_t)status->source,
 	    "understood", (json_int_t)status->understood,
-	    "marked", (json_int_t)status->marked,
-	    "marked_errors", (json_int_t)status->marked_errors,
+	    "through_ms", (json_int_t)status->through_ms,
+	    "holding", status->is_holding,
+	    "launched_ms", (json_int_t)status->launched_ms,
+	    "blob", (json_int_t)status->loading_blob,
+	    "name", (json_int_t)status->loading_name,
 	    "tokens", status->has_tokens, "progress", status->has_progress,
 	    "skipped", status->has_skipped, "crash_ns", (json_int_t)crash->ns,
 	    "signal", crash->signal,
@@ -110,12 +117,11 @@ get_count(const json_t *object, const char *name)
 }
 
 static int64_t
-get_past_ns(const json_t *object, const char *name,
-    const struct log_entry *entry)
+get_time(const json_t *object, const char *name, int64_t latest)
 {
-	int64_t ns = json_get_integer(object, name);
+	int64_t time = json_get_integer(object, name);
 
-	return MIN(MAX(ns, 0), entry->position.ns);
+	return MIN(MAX(time, 0), latest);
 }
 
 bool
@@ -141,17 +147,13 @@ log_wire_read_entry(struct log_entry *entry, const json_t *object)
 	const char *path = log_path_find(json_get_text(object, "path"));
 	struct request_report *record = &entry->record;
 
-	*entry = (struct log_entry){ .record.path = "",
+	*entry = (struct log_entry){ .record = log_wire_empty_record(),
 		.blob = (uint32_t)json_get_integer(object, "blob"),
 		.name = (uint32_t)json_get_integer(object, "name"),
-		.window_ms = get_count(object, "window_ms"),
-		.loading_ms = json_get_integer(object, "loading_ms"),
-		.is_running = json_get_flag(object, "running"),
-		.is_cut_off = json_get_flag(object, "cut_off"),
-		.awaits_exit = json_get_flag(object, "awaits_exit"),
-		.has_tasks = json_get_flag(object, "tasks"),
-		.has_run = json_get_flag(object, "ran") };
+		.loading_ms = get_time(object, "loading_ms", INT64_MAX / 2) };
 	if (!(get_number(object, "result") < REPORT_OUTCOMES) ||
+	    get_count(object, "kind") >= REPORT_KINDS ||
+	    get_count(object, "phase") > REPORT_WRITING ||
 	    get_count(object, "status") >= 600 || !log_wire_read_position(
 	    &entry->position, json_object_get(object, "position")))
 		return false;
@@ -159,23 +161,23 @@ log_wire_read_entry(struct log_entry *entry, const json_t *object)
 		path = log_path_find_wrong(json_get_text(object, "path"));
 	if (path != NULL)
 		record->path = path;
-	if (strcmp(record->path, LOG_PATH_PULL) == 0)
-		record->kind = REPORT_OF_PULL;
-	record->ended_ns = entry->position.ns;
+	record->kind = (enum report_kind)get_count(object, "kind");
+	record->phase = (enum report_phase)get_count(object, "phase");
 	record->id = json_get_integer(object, "id");
-	record->started_ns = get_past_ns(object, "started_ns", entry);
-	record->advanced_ns = get_past_ns(object, "advanced_ns", entry);
+	record->ended_ns = get_time(object, "ended_ns", INT64_MAX / 2);
+	record->started_ns = get_time(object, "started_ns", record->ended_ns);
+	record->advanced_ns = get_time(object, "advanced_ns", record->ended_ns);
 	record->result = (enum report_outcome)get_count(object, "result");
 	record->status = (int)get_count(object, "status");
 	log_event_copy_client(record->client, json_get_text(object, "client"));
-	record->is_truncated = json_get_flag(object, "truncated");
-	record->is_concurrent = json_get_flag(object, "concurrent");
-	record->has_server_error = json_get_flag(object, "confirmed");
 	record->error = known_error_find(json_get_text(object, "error"));
 	record->pull_error = pull_error_find(json_get_text(object,
 	    "pull_error"));
 #define NUMBER(name)	record->name = get_number(object, #name);
+#define FLAG(name)	entry->name = json_get_flag(object, #name);
 	NUMBERS(NUMBER)
+	FLAGS(FLAG)
+#undef FLAG
 #undef NUMBER
 	return true;
 }
@@ -186,8 +188,12 @@ log_wire_read_status(struct log_status *status, const json_t *object)
 	*status = (struct log_status){
 		.source = json_get_integer(object, "source"),
 		.understood = get_count(object, "understood"),
-		.marked = get_count(object, "marked"),
-		.marked_errors = get_count(object, "marked_errors"),
+		.through_ms = get_time(object, "through_ms",
+		    INT64_MAX / 2 / NS_PER_MS),
+		.is_holding = json_get_flag(object, "holding"),
+		.launched_ms = json_get_integer(object, "launched_ms"),
+		.loading_blob = (uint32_t)json_get_integer(object, "blob"),
+		.loading_name = (uint32_t)json_get_integer(object, "name"),
 		.has_tokens = json_get_flag(object, "tokens"),
 		.has_progress = json_get_flag(object, "progress"),
 		.has_skipped = json_get_flag(object, "skipped"),

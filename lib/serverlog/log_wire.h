@@ -18,8 +18,8 @@
 #define LOG_STATUS_MS		10000
 /* Before each status, it reports up to this many running tasks. */
 #define LOG_RUNNING_MAX		16
-/* Ollama sets a model's expiry at most this long after it logs a request. */
-#define LOG_EXPIRY_MS		50
+/* A line is assumed to get its time at most this long after its event. */
+#define LOG_LATE_MS		2000
 
 /* The end of a line, from which another follower can continue. */
 struct log_position {
@@ -34,42 +34,41 @@ struct log_position {
 	int64_t	number;
 };
 
-/* A record without its model, and the facts from which the core names that. */
+/*
+ * A request, task or pull without its model, and the facts from which the core
+ * names that.  The request of an ended task has ended between the task's
+ * advanced_ns and ended_ns.  A request's wait_ms is an upper bound.
+ */
 struct log_entry {
 	struct request_report	record;
 	struct log_position	position;
 	uint32_t		blob;		/* see model_blob_id(), or 0 */
-	/* With a blob, log_event_hash_name() of its runner's model, or 0. */
+	/* log_event_hash_name() of its runner's model, or 0. */
 	uint32_t		name;
-	/*
-	 * The request ended at most this long before its line's time.  It is 0
-	 * if another request, even an uncounted one, can have ended then too.
-	 */
-	unsigned int		window_ms;
 	int64_t			loading_ms;	/* when a load was last seen */
-	/*
-	 * The entry is a task that is running, or that the server's end has cut
-	 * off.  Its request has no line, so it may be a marked one.
-	 */
+	/* The task is running, or the server's end has cut it off. */
 	bool			is_running, is_cut_off;
-	/*
-	 * The result is unknown because the task has logged no end, and no
-	 * runner has started since.  The request has failed if its runner died.
-	 */
-	bool			awaits_exit;
+	bool			is_judged;	/* by a warning about a call */
 	bool			has_run;	/* on a loaded model */
 	bool			has_tasks;	/* the server logs them */
 	bool			is_marked;	/* see log_path.h */
 };
 
-/* The counts are those since the previous status. */
+/* The count is that since the previous status. */
 struct log_status {
 	struct log_position	position;
 	int64_t			source;		/* identifies the log */
 	/* Lines that show that the log records requests. */
 	unsigned int		understood;
-	/* Marked requests are only counted. */
-	unsigned int		marked, marked_errors;
+	/*
+	 * All that has ended by this time has been reported.  Unless something
+	 * is held back, that time advances until the next status.
+	 */
+	int64_t			through_ms;
+	bool			is_holding;
+	/* The latest start of a runner, and its model while that loads. */
+	int64_t			launched_ms;
+	uint32_t		loading_blob, loading_name;
 	bool			has_tokens, has_progress;
 	bool			has_skipped;	/* lines were lost */
 	struct log_crash	crash;

@@ -23,6 +23,8 @@
 enum report_kind {
 	REPORT_OF_REQUEST,	/* an inference request has ended */
 	REPORT_OF_PULL,		/* a pull has ended */
+	/* A runner's work for one request; see core/direct/pairing.h. */
+	REPORT_OF_TASK,
 	REPORT_KINDS
 };
 
@@ -165,12 +167,12 @@ struct request_report {
 	bool			 has_timed_out;
 	/* The server's errors in a row, up to this failed request. */
 	unsigned int		 streak;
-	/* The ID of the log's task, if "id" is that of the port's reader. */
+	/* The ID of the task that it is paired with, or 0. */
 	int64_t			 task_id;
 	/* The server has no such model, so its name is the client's text. */
 	bool			 is_unlisted;
-	/* This running task belongs to a request that the port shows. */
-	bool			 is_duplicate;
+	/* Its task is one of several, which are counted by themselves. */
+	bool			 is_pooled;
 };
 
 /* This is what every count of errors includes, whatever the status. */
@@ -186,14 +188,6 @@ static inline bool
 report_has_whole_seconds(const struct request_report *report)
 {
 	return fabs(remainder(report->duration_ms, MS_PER_S)) <= 50;
-}
-
-/* Return the ID of the engine's task, or 0 if the log has shown none. */
-static inline int64_t
-report_get_task(const struct request_report *report)
-{
-	return report->task_id != 0 || report->is_read ?
-	    report->task_id : report->id;
 }
 
 /* Return the model to count the request for, or "" if there is none. */

@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "config/backend_kind.h"
-#include "core/publish/row_text.h"
 #include "core/direct/capture_watch.h"
-#include "core/direct/log_watch.h"
+#include "core/direct/request_join.h"
+#include "core/publish/row_text.h"
 #include "core/servers/acting_plan.h"
 #include "effector/log_request.h"
 #include "intercept/record.h"
@@ -131,7 +131,7 @@ load_position(const struct bypass *bypass, struct log_watch *watch)
 		return;
 	object = json_loads(text, 0, NULL);
 	(void)log_wire_read_position(&watch->position, object);
-	capture->join.periods[1] = (struct capture_period){
+	capture->port.periods[1] = (struct capture_period){
 		json_get_integer(object, "captured_since_ns"),
 		json_get_integer(object, "captured_through_ns") };
 	json_decref(object);
@@ -141,9 +141,12 @@ load_position(const struct bypass *bypass, struct log_watch *watch)
 static void
 save_position(const struct bypass *bypass, const struct log_watch *watch)
 {
-	json_t *object = log_wire_pack_position(log_watch_get_position(watch));
-	struct capture_period period = capture_join_get_counted(
-	    &find_capture(bypass, watch->backend)->join);
+	const struct capture_watch *capture = find_capture(bypass,
+	    watch->backend);
+	json_t *object = log_wire_pack_position(request_join_get_position(
+	    &capture->join, watch));
+	struct capture_period period = request_join_get_counted(&capture->join,
+	    &capture->port);
 	char *text, path[PATH_MAX];
 
 	if (period.since_ns != 0)
@@ -223,8 +226,25 @@ remove_capture(struct capture_watch **link)
 
 	*link = capture->next;
 	capture_watch_close(capture);
-	capture_join_free(&capture->join);
+	port_requests_free(&capture->port);
+	request_join_free(&capture->join);
 	free(capture);
+}
+
+/* Only these paths of llama-server accept several prompts. */
+static int64_t
+get_batch_ns(const struct drover_request_row *request)
+{
+	return str_lists_word("/completion /completions /v1/completions",
+	    request->endpoint, strlen(request->endpoint)) ? request->given : 0;
+}
+
+static bool
+is_routed_to(const struct drover_request_row *request,
+    const struct core_services *core, const char *backend)
+{
+	return strcmp(request->backend, backend) == 0 &&
+	    strcmp(request->backend_node, core->name) == 0;
 }
 
 static void
@@ -233,22 +253,43 @@ sample_router(struct own_tasks_sample *sample, const struct core_services *core,
 {
 	const struct drover_request_row *request;
 	const struct drover_route_row *route;
-	int64_t ended_ns;
+	int64_t ended_ns, batch_ns;
 
 	ROUTER_READER_EACH(route, core->router, ROUTE)
 		if (strcmp(route->backend, backend) == 0)
 			sample->ended += fmax(route->requests -
 			    fmax(route->in_flight, 0), 0);
 	ROUTER_READER_EACH(request, core->router, REQUEST) {
+		if (!is_routed_to(request, core, backend))
+			continue;
 		ended_ns = request_end_ns(request);
+		batch_ns = get_batch_ns(request);
+		if (request->state == DROVER_REQUEST_STATE_RUNNING &&
+		    batch_ns != 0 &&
+		    (sample->batch_ns == 0 || batch_ns < sample->batch_ns))
+			sample->batch_ns = batch_ns;
 		if (sample->routed_count < OWN_TASKS_ROUTED_MAX &&
 		    request->state == DROVER_REQUEST_STATE_DONE &&
-		    sample->now_ns - ended_ns < 2 * RECENT_MS * NS_PER_MS &&
-		    strcmp(request->backend, backend) == 0 &&
-		    strcmp(request->backend_node, core->name) == 0)
+		    sample->now_ns - ended_ns < 2 * RECENT_MS * NS_PER_MS)
 			sample->routed[sample->routed_count++] =
-			    (struct own_task){ ended_ns, request->tokens };
+			    (struct own_task){ ended_ns, request->tokens,
+			    batch_ns };
 	}
+}
+
+static size_t
+list_routed(const struct drover_request_row *rows[RUNNING_ROUTED_MAX],
+    const struct core_services *core, const char *backend)
+{
+	const struct drover_request_row *request;
+	size_t count = 0;
+
+	ROUTER_READER_EACH(request, core->router, REQUEST)
+		if (request->state == DROVER_REQUEST_STATE_RUNNING &&
+		    is_routed_to(request, core, backend) &&
+		    count < RUNNING_ROUTED_MAX)
+			rows[count++] = request;
+	return count;
 }
 
 /* A line does not say which of two servers has written it. */
@@ -269,9 +310,9 @@ reject_shared_log(const struct bypass *bypass, const struct log_watch *watch,
 	}
 }
 
-/* Return the UNIX time at which the victim died if it is a runner, or 0. */
+/* Return the UNIX time of an exit if it is a runner's, or 0. */
 static int64_t
-get_runner_death_ns(const struct process_exit *victim, int64_t now_ns)
+get_runner_exit_ns(const struct process_exit *victim, int64_t now_ns)
 {
 	if (victim->exited_ms == 0 || victim->is_server)
 		return 0;
@@ -295,9 +336,8 @@ hash_server(const struct backends *backends, size_t which)
 }
 
 /* Returns the watch, or NULL if the backend has none. */
-static const struct log_watch *
-follow_log(struct bypass *bypass, size_t which, const struct capture_join *join,
-    bool has_plan, int64_t now_ns)
+static struct log_watch *
+follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 {
 	const struct core_services *core = bypass->core;
 	const struct backend_status *status = &core->backends->statuses[which];
@@ -309,13 +349,10 @@ follow_log(struct bypass *bypass, size_t which, const struct capture_join *join,
 		.now_ms = clock_ms(CLOCK_MONOTONIC),
 		.poll_ms = get_poll_ms(core->config),
 		.server = hash_server(core->backends, which),
-		.captured_ns = join->is_live ? join->since_ns : 0,
 		.has_client = now_ns - use->period.seen_ns <
 		    RECENT_MS * NS_PER_MS,
 		.seeks_owner = entry->owner.pending &&
 		    entry->owner.name[0] == '\0',
-		.died_ns = get_runner_death_ns(&entry->deaths.victim, now_ns),
-		.dead_model = entry->deaths.victim.model,
 		.own = { .now_ns = now_ns, .canary_ns = status->canary_wall_ns,
 		    .is_routing = status->routed > 0, .has_plan = has_plan } };
 
@@ -327,8 +364,6 @@ follow_log(struct bypass *bypass, size_t which, const struct capture_join *join,
 	if (!watch->is_ollama)
 		sample_router(&input.own, core, status->name);
 	log_watch_update(watch, &input);
-	if (watch->wants_models)
-		backend_watch_refresh(entry->watch, NULL);
 	entry->log = watch->log;
 	reject_shared_log(bypass, watch, &entry->log);
 	return watch;
@@ -376,10 +411,9 @@ follow_port(struct bypass *bypass, size_t which, struct capture_watch *capture,
 	entry->capture = capture->capture;
 }
 
-/* "watch" may be NULL. */
 static void
 count_use(struct direct_use *use, const struct backend_status *status,
-    const struct log_watch *watch, int64_t now_ns)
+    const struct request_join *join, int64_t now_ns)
 {
 	const struct request_report *record;
 	unsigned int canaries;
@@ -392,13 +426,13 @@ count_use(struct direct_use *use, const struct backend_status *status,
 		use->period.unnamed += record->result == REPORT_SERVED &&
 		    record->model[0] == '\0';
 	}
-	if (watch == NULL || use->period.since_ns == 0)
+	if (use->period.since_ns == 0)
 		return;
 	/* The column log_requests includes routed requests. */
-	canaries = MIN(use->period.canaries, watch->marked);
+	canaries = MIN(use->period.canaries, join->marked);
 	use->period.canaries -= canaries;
-	use->period.requests += watch->marked - canaries;
-	use->period.errors += watch->marked_errors;
+	use->period.requests += join->marked - canaries;
+	use->period.errors += join->marked_errors;
 }
 
 static void
@@ -409,7 +443,15 @@ follow_backend(struct bypass *bypass, size_t which, bool has_consent,
 	const struct backend_status *status = &backends->statuses[which];
 	struct backend_entry *entry = backends_get_entry(backends, which);
 	struct capture_watch *capture = find_capture(bypass, status->name);
-	const struct log_watch *watch;
+	const struct client_count *clients = &backends->counts[which];
+	struct join_input input = { .records = &entry->records,
+		.status = status, .listener = clients->listener_inode,
+		.died_ns = get_runner_exit_ns(&entry->deaths.victim, now_ns),
+		.dead_model = entry->deaths.victim.model,
+		.exited_ns = get_runner_exit_ns(&entry->deaths.exit, now_ns),
+		.exited_model = entry->deaths.exit.model,
+		.has_clients = clients->waiting + clients->answered > 0,
+		.has_plan = has_plan };
 
 	if (capture == NULL) {
 		if ((capture = calloc(1, sizeof(*capture))) == NULL)
@@ -419,11 +461,17 @@ follow_backend(struct bypass *bypass, size_t which, bool has_consent,
 		bypass->captures = capture;
 	}
 	follow_port(bypass, which, capture, has_consent, now_ns);
-	watch = follow_log(bypass, which, &capture->join, has_plan, now_ns);
-	capture_join_report(&capture->join, &(struct capture_join_input){
-	    .records = &entry->records, .status = status, .log = &entry->log,
-	    .listener = backends->counts[which].listener_inode });
-	count_use(&entry->direct, status, watch, now_ns);
+	input.port = &capture->port;
+	input.log = follow_log(bypass, which, has_plan, now_ns);
+	input.is_followed = entry->log.state == SERVER_LOG_FOLLOWED;
+	input.routed_count = list_routed(input.routed, bypass->core,
+	    status->name);
+	request_join_update(&capture->join, &input);
+	if (capture->join.wants_models)
+		backend_watch_refresh(entry->watch, NULL);
+	entry->log.pulls = capture->join.pulls.items;
+	entry->log.pull_count = capture->join.pulls.count;
+	count_use(&entry->direct, status, &capture->join, now_ns);
 }
 
 static void
@@ -482,7 +530,7 @@ count_running(struct drover_bypass_row *row, const struct backend_entry *entry,
 	const struct request_report *report;
 
 	RECORD_EACH_RUNNING(report, status)
-		row->running += !report->is_duplicate;
+		row->running++;
 	row->omits_running = row->running >=
 	    (is_captured ? CAPTURE_RUNNING_MAX : LOG_RUNNING_MAX);
 	if (row->running == 0 && !is_captured && !record_shows_progress(status))

@@ -80,7 +80,7 @@ read_message(struct capture_watch *watch, const json_t *message)
 	struct capture_entry entry;
 
 	if (capture_wire_read_entry(&entry, message, now_ns)) {
-		capture_join_add_entry(&watch->join, &entry);
+		port_requests_add_entry(&watch->port, &entry);
 	} else if (!capture_wire_read_status(&status, message, now_ns)) {
 		log_stream_close(&watch->stream);
 	} else {
@@ -89,9 +89,7 @@ read_message(struct capture_watch *watch, const json_t *message)
 			log_stream_close(&watch->stream);
 			return;
 		}
-		/* An unreadable request is as good as lost. */
-		status.lost_ns = MAX(status.lost_ns, status.obstacle_ns);
-		capture_join_add_status(&watch->join, &status);
+		port_requests_add_status(&watch->port, &status);
 	}
 }
 
@@ -133,14 +131,14 @@ capture_watch_close(struct capture_watch *watch)
 	}
 	watch->poll = NULL;
 	log_stream_close(&watch->stream);
-	capture_join_close(&watch->join);
+	port_requests_close(&watch->port);
 }
 
 /* A late report would count a request twice, so a slow reader is ended too. */
 static void
 note_failure(struct capture_watch *watch, int64_t now_ms, const char *problem)
 {
-	if (watch->join.is_live) {
+	if (watch->port.is_live) {
 		watch->gap_ms = now_ms;
 		if (now_ms - watch->opened_ms >= STABLE_MS)
 			watch->failures = 0;
@@ -207,7 +205,7 @@ is_lagging(struct capture_watch *watch, const struct capture_watch_input *input)
 {
 	const struct backend_status *status = input->status;
 
-	if (!watch->join.is_live)
+	if (!watch->port.is_live)
 		return input->now_ms - watch->opened_ms >= START_MS;
 	if (watch->status.through_ns >= watch->expected_ns ||
 	    status->state != DROVER_BACKEND_STATE_UP)
@@ -230,9 +228,9 @@ needs_probe(const struct capture_watch *watch,
 	int64_t silent_ms = (input->now_ns - watch->status.through_ns) /
 	    NS_PER_MS;
 
-	return watch->join.is_live && watch->expected_ms == 0 &&
+	return watch->port.is_live && watch->expected_ms == 0 &&
 	    input->status->state == DROVER_BACKEND_STATE_UP &&
-	    silent_ms >= (watch->join.logged.count > 0 ? LAG_MS :
+	    silent_ms >= (watch->port.is_behind ? LAG_MS :
 	    3 * input->poll_ms);
 }
 
@@ -244,7 +242,7 @@ check_reader(struct capture_watch *watch,
 	int64_t lost_ns = MAX(status->lost_ns, status->obstacle_ns);
 
 	if (lost_ns != 0 && lost_ns != watch->lost_ns)
-		watch->gap_ms = input->now_ms;
+		watch->gap_ms = watch->loss_ms = input->now_ms;
 	watch->lost_ns = lost_ns;
 	if (status->obstacle != CAPTURE_READABLE && input->has_log) {
 		capture_watch_close(watch);
@@ -261,7 +259,7 @@ check_reader(struct capture_watch *watch,
 	    input->now_ns - status->obstacle_ns < RETRY_MAX_MS * NS_PER_MS) {
 		set_state(watch, SERVER_CAPTURE_READING,
 		    obstacles[status->obstacle]);
-	} else if (watch->join.is_live) {
+	} else if (watch->port.is_live) {
 		set_state(watch, SERVER_CAPTURE_READING, "");
 	}
 }
@@ -300,6 +298,8 @@ void
 capture_watch_update(struct capture_watch *watch,
     const struct capture_watch_input *input)
 {
+	int64_t gap_ms;
+
 	if (!input->is_suitable) {
 		capture_watch_close(watch);
 		set_state(watch, SERVER_CAPTURE_NONE, "");
@@ -317,6 +317,6 @@ capture_watch_update(struct capture_watch *watch,
 	watch->probes = input->status->value[BACKEND_METRIC_probes];
 	watch->updated_ns = input->now_ns;
 	watch->wants_probe = needs_probe(watch, input);
-	watch->capture.has_gap = watch->gap_ms != 0 &&
-	    input->now_ms - watch->gap_ms < GAP_MS;
+	gap_ms = input->has_log ? watch->loss_ms : watch->gap_ms;
+	watch->capture.has_gap = gap_ms != 0 && input->now_ms - gap_ms < GAP_MS;
 }

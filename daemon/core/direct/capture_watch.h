@@ -7,7 +7,7 @@
 
 #include <uv.h>
 
-#include "core/sample/capture_join.h"
+#include "core/direct/request_join.h"
 #include "core/sample/log_stream.h"
 #include "core/sample/server_capture.h"
 
@@ -32,7 +32,8 @@ struct capture_watch {
 	char			 backend[64];
 	struct server_capture	 capture;	/* the result of an update */
 	bool			 wants_probe;	/* poll the server at once */
-	struct capture_join	 join;
+	struct port_requests	 port;
+	struct request_join	 join;		/* the caller's */
 
 	struct capture_order	 order;		/* the latest one */
 	struct log_stream	 stream;
@@ -49,7 +50,9 @@ struct capture_watch {
 	/* The reader must pass this time, because a poll has used the port. */
 	int64_t			 expected_ns;
 	int64_t			 lost_ns;	/* the last loss so far */
-	int64_t			 opened_ms, expected_ms, retry_ms, gap_ms;
+	int64_t			 opened_ms, expected_ms, retry_ms;
+	/* The log takes over from a failed reader, but not at a loss. */
+	int64_t			 gap_ms, loss_ms;
 };
 
 /* Return the path of the readers' socket. */
@@ -57,7 +60,7 @@ const char *capture_watch_get_socket(void);
 bool	capture_watch_has_consent(void);
 /* Check whether root could turn capture on. */
 bool	capture_watch_is_available(void);
-/* Call this at each tick, before capture_join_report(). */
+/* Call this at each tick, before request_join_update(). */
 void	capture_watch_update(struct capture_watch *watch,
 	    const struct capture_watch_input *input);
 /* End the reader.  The loop must run afterwards, but the watch may be freed. */

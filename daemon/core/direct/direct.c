@@ -25,8 +25,7 @@ get_coverage(const struct backend_entry *entry,
 {
 	const struct server_capture *capture = &entry->capture;
 
-	/* The log counts the requests that a reader has missed. */
-	if (capture->has_gap && entry->log.state != SERVER_LOG_FOLLOWED)
+	if (capture->has_gap)
 		return DROVER_COVERAGE_NONE;
 	if (capture->state == SERVER_CAPTURE_READING)
 		return DROVER_COVERAGE_CAPTURE;
@@ -84,10 +83,13 @@ sample_backend(struct direct *direct, size_t which)
 		    record))
 			direct_failures_record(failures, status, record);
 	}
-	RECORD_EACH_RUNNING(record, status)
-		if (!record->is_duplicate)
-			direct_counts_add_running(direct->counts, traffic,
+	RECORD_EACH_TASK(record, status)
+		if (record->stage == REQUEST_ENDED)
+			direct_counts_add_task(direct->counts, traffic,
 			    status->name, record);
+	RECORD_EACH_RUNNING(record, status)
+		direct_counts_add_running(direct->counts, traffic, status->name,
+		    record);
 	direct_failures_check(failures, traffic, status);
 	/* A restart clears has_tokens, so only later requests are evidence. */
 	if (entry->log.has_tokens)

@@ -77,10 +77,10 @@ find_by_load(const struct backend_status *status, const struct log_entry *entry,
 	const struct backend_model *model = status->models;
 	const char *name;
 
-	for (size_t i = 0; entry->name != 0 && i < status->model_count;
-	    i++, model++)
-		if (log_event_hash_name(backend_model_id(model)) == entry->name)
-			return model->name;
+	for (size_t i = 0; entry->name != 0 && i < status->model_count; i++)
+		if (log_event_hash_name(backend_model_id(&model[i])) ==
+		    entry->name)
+			return model[i].name;
 	if (entry->name != 0)
 		return "";
 	name = find_only(status, entry->blob, false, JOB_ANY);
@@ -117,25 +117,35 @@ log_model_find(const struct log_model *models,
 	const struct log_only_model *only = get_only(models, entry);
 	int64_t end_ms = record->ended_ns / NS_PER_MS;
 	bool is_settled = entry->loading_ms < end_ms - LAG_MS;
+	bool has_runner = entry->blob != 0 || entry->name != 0;
 	bool is_ollama = backend_traits(status->kind)->ollama_api;
 	bool may_be_remote = entry->has_run && isnan(record->prompt_tokens) &&
-	    !entry->is_running && !entry->is_cut_off;
+	    record->kind != REPORT_OF_TASK;
+	const struct backend_model *found;
 
-	if (!entry->has_run && entry->blob == 0)
+	if (!entry->has_run && !has_runner)
 		return "";
 	/* A client can use a cloud model that Ollama does not list. */
 	if (is_ollama && may_be_remote && is_settled && record->load_ms == 0 &&
 	    !models->has_loaded && !models->has_remote)
 		return "";
 	/* A recent load can be that of a model that is not listed yet. */
-	if (status->model_count == 1 && entry->blob == 0 &&
+	if (status->model_count == 1 && !has_runner &&
 	    (is_settled || is_fresh))
 		return status->models[0].name;
-	/* Only Ollama's loads are known, and a cloud model needs none. */
-	if (!is_ollama || (models->has_remote && may_be_remote))
+	/* A cloud model needs no runner. */
+	if (models->has_remote && may_be_remote)
 		return "";
-	if (entry->blob != 0)
-		return find_by_load(status, entry, is_settled || is_fresh);
+	if (has_runner) {
+		found = backend_status_find(status, find_by_load(status, entry,
+		    is_settled || is_fresh));
+		/* A late log can still show the previous model's runner. */
+		return found == NULL || (entry->has_run && entry->has_tasks &&
+		    log_path_embeds(record->path) &&
+		    !can_do(found, JOB_EMBEDDING)) ? "" : found->name;
+	}
+	if (!is_ollama)
+		return "";
 	if (is_settled && only->name[0] != '\0' &&
 	    (double)only->since_ms <= (double)end_ms - record->duration_ms)
 		return only->name;

@@ -99,6 +99,11 @@ log_running_restore(struct log_running *running, struct log_entry *entry)
 		record->advanced_ns = known->advanced_ns;
 	record->id = known->id;
 	record->started_ns = known->started_ns;
+	record->duration_ms = (double)MAX(record->advanced_ns -
+	    record->started_ns, 0) / NS_PER_MS;
+	/* Its request has been counted already. */
+	entry->is_marked = known->advanced_ns <= first->doubted_ns &&
+	    first->doubted_ns != 0;
 	record->prompt_tokens = fmax(record->prompt_tokens, known->read_tokens);
 	model_name_shorten(record->model, first->model);
 }
@@ -121,7 +126,9 @@ static bool
 can_run(const struct log_running_task *task, const struct log_model *models,
     const struct backend_status *status, int64_t now_ns)
 {
-	return task->is_running && status->state == DROVER_BACKEND_STATE_UP &&
+	return task->is_running &&
+	    task->entry.record.advanced_ns > task->doubted_ns &&
+	    status->state == DROVER_BACKEND_STATE_UP &&
 	    (models->has_loaded || !backend_traits(status->kind)->ollama_api ||
 	    now_ns - task->entry.record.advanced_ns < MODELS_LAG_NS);
 }
@@ -131,7 +138,7 @@ list_task(struct log_running *running, struct log_running_task *task,
     const struct log_model *models, const struct backend_status *status,
     int64_t now_ns)
 {
-	struct request_report *report;
+	struct log_entry *entry = &running->list[running->count++];
 
 	task->entry.record.ended_ns = now_ns;
 	task->entry.record.duration_ms =
@@ -140,10 +147,11 @@ list_task(struct log_running *running, struct log_running_task *task,
 		model_name_shorten(task->model,
 		    log_model_find(models, status, &task->entry, false));
 	/* The model may be too new to be listed as loaded. */
-	running->wants_models |= !models->has_loaded;
-	report = &running->direct[running->direct_count++];
-	*report = task->entry.record;
-	model_name_shorten(report->model, task->model);
+	running->wants_models |= !models->has_loaded && task->is_direct;
+	*entry = task->entry;
+	entry->is_marked = !task->is_direct;
+	entry->record.stage = REQUEST_STARTED;
+	model_name_shorten(entry->record.model, task->model);
 }
 
 void
@@ -152,17 +160,34 @@ log_running_update(struct log_running *running, const struct log_model *models,
 {
 	struct log_running_task *task;
 
-	running->direct_count = 0;
+	running->count = 0;
 	running->wants_models = false;
 	TASK_EACH(task, running) {
 		/* The server can die in the first second of a task. */
 		if (task->is_running || task->is_lost)
 			task->is_direct |= proves_direct(&task->entry.record,
 			    sending_ns, now_ns);
-		if (task->is_direct && can_run(task, models, status, now_ns) &&
-		    running->direct_count < LOG_RUNNING_MAX)
+		if (can_run(task, models, status, now_ns) &&
+		    running->count < LOG_RUNNING_MAX)
 			list_task(running, task, models, status, now_ns);
 	}
+}
+
+bool
+log_running_doubt(struct log_running *running, int64_t start_ns, int64_t end_ns)
+{
+	struct log_running_task *task;
+	bool has_one = false;
+
+	TASK_EACH(task, running) {
+		if (!task->is_running ||
+		    task->entry.record.started_ns < start_ns ||
+		    task->entry.record.advanced_ns > end_ns)
+			continue;
+		task->doubted_ns = end_ns;
+		has_one = true;
+	}
+	return has_one;
 }
 
 bool

@@ -15,11 +15,13 @@ struct log_running {
 		bool			is_announced, is_running, is_direct;
 		/* It was running when its follower ended. */
 		bool			is_lost;
+		/* Its request may have ended at this time. */
+		int64_t			doubted_ns;
 		char			model[MODEL_NAME_BYTES];
 	}			tasks[2 * LOG_RUNNING_MAX];
-	/* The result of log_running_update(). */
-	struct request_report	direct[LOG_RUNNING_MAX];
-	size_t			direct_count;
+	/* The result of log_running_update(); the direct ones are unmarked. */
+	struct log_entry	list[LOG_RUNNING_MAX];
+	size_t			count;
 	bool			wants_models;	/* poll them at once */
 };
 
@@ -31,7 +33,7 @@ void	log_running_commit(struct log_running *running);
 /* End all tasks, because the log is no longer read. */
 void	log_running_clear(struct log_running *running);
 /*
- * List the direct tasks.  Call this at each tick.  sending_ns is the last time
+ * List the tasks.  Call this at each tick.  sending_ns is the last time
  * at which drover may have had a request on the server.
  */
 void	log_running_update(struct log_running *running,
@@ -43,6 +45,12 @@ void	log_running_update(struct log_running *running,
  */
 void	log_running_restore(struct log_running *running,
 	    struct log_entry *entry);
+/*
+ * Hide the tasks that fell silent during a request, until they advance again.
+ * Returns true if there is one.
+ */
+bool	log_running_doubt(struct log_running *running, int64_t start_ns,
+	    int64_t end_ns);
 /* Check whether a recent task has been recognized as direct. */
 bool	log_running_was_direct(const struct log_running *running, int64_t id);
 

@@ -3,28 +3,25 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "collect/process_table.h"
+#include "http/http_url.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/vec.h"
 
 /* This bounds a tick's work.  A follower waits while its socket is full. */
-#define RECORDS_MAX	2048
+#define RECORDS_MAX	4096
 #define RETRY_MAX_MS	300000
 /* A restart of the server or the effector explains this many failures. */
 #define EXCUSED_FAILURES 2
 #define FLOODED_MS	30000
-/* A record waits for its model until the first tick after this time. */
-#define UNNAMED_MS	1500
-/* The death of a runner is seen this close to the end of its request. */
-#define EXIT_LAG_NS	(3 * NS_PER_S)
-/* It is known to be a death within this time; see deaths.h. */
-#define VERDICT_NS	(7 * NS_PER_S)
 /* The time from a sample until the router has begun to mark its requests. */
 #define MARK_DELAY_NS	(2 * NS_PER_S)
+/* The follower reports a line within this time. */
+#define ROUND_MS	300
 /* Older requests would distort the present rates too much. */
 #define CATCH_UP_NS	(300 * NS_PER_S)
-/* Ollama rejects invalid options sooner than it can fail a load. */
-#define LOAD_MIN_MS	100
 
 static void
 copy_clause(char *text, size_t size, const char *clause)
@@ -76,14 +73,19 @@ static void
 open_log(struct log_watch *watch, const struct log_watch_input *input)
 {
 	int64_t now_ns = input->own.now_ns;
+	struct http_url url = { .port = "" };
 	json_t *request;
 
 	/* A llama-server's earlier tasks could be drover's own. */
 	if (llabs(now_ns - watch->position.ns) > (watch->is_ollama ?
 	    CATCH_UP_NS : OWN_TASKS_SECONDS * NS_PER_S))
 		watch->position = (struct log_position){ .ns = now_ns };
-	request = json_pack("{s:s, s:s, s:b, s:o}", "backend", watch->backend,
-	    "url", input->status->url, "ollama", watch->is_ollama,
+	(void)http_url_parse(&url, input->status->url);
+	watch->pid = input->status->server;
+	request = json_pack("{s:s, s:s, s:b, s:i, s:i, s:o}",
+	    "backend", watch->backend, "url", input->status->url,
+	    "ollama", watch->is_ollama, "server", watch->pid,
+	    "port", program_parse_port(url.port),
 	    "follow", log_wire_pack_position(&watch->position));
 	watch->reported_ms = input->now_ms;
 	watch->expected_ms = 0;
@@ -106,58 +108,41 @@ note_understood(struct log_watch *watch, const struct log_watch_input *input)
 	}
 }
 
-/* Check whether the request can be drover's, although it has no mark. */
+/* Check whether a request or task can be drover's, although it has no mark. */
 static bool
-may_be_own(const struct log_watch *watch, const struct log_entry *entry)
+may_be_own(const struct log_watch *watch, const struct request_report *record)
 {
-	const struct request_report *record = &entry->record;
-
-	if (entry->is_cut_off)
-		return !log_running_was_direct(&watch->running, record->id) &&
-		    record->started_ns < MAX(watch->marked_ns,
-		    watch->sending_ns + NS_PER_S);
-	return record->ended_ns - (int64_t)(fmax(record->duration_ms, 0) *
-	    NS_PER_MS) < watch->marked_ns;
+	if (record->kind != REPORT_OF_TASK)
+		return record->ended_ns - (int64_t)(fmax(record->duration_ms,
+		    0) * NS_PER_MS) < watch->marked_ns;
+	return watch->is_ollama &&
+	    !log_running_was_direct(&watch->running, record->id) &&
+	    record->started_ns < MAX(watch->marked_ns,
+	    watch->sending_ns + NS_PER_S);
 }
 
 static void
 add_entry(struct log_watch *watch, const struct log_watch_input *input,
     struct log_entry *entry)
 {
-	struct request_report *record = &entry->record, *more;
-	size_t capacity = MAX(2 * watch->capacity, 8);
+	struct request_report *record = &entry->record;
+	struct log_entry *copy;
 
+	record->ended_ns = MIN(record->ended_ns, input->own.now_ns);
 	if (entry->is_running) {
 		log_running_announce(&watch->running, entry);
 		return;
 	}
-	note_understood(watch, input);
+	if (record->kind != REPORT_OF_TASK || !watch->is_ollama)
+		note_understood(watch, input);
 	if (entry->is_cut_off)
 		log_running_restore(&watch->running, entry);
-	if (may_be_own(watch, entry)) {
-		watch->position = entry->position;
-		return;
-	}
-	if (watch->count == watch->capacity) {
-		more = reallocarray(watch->records, capacity, sizeof(*more));
-		if (more == NULL)
-			return;
-		watch->records = more;
-		watch->capacity = capacity;
-	}
-	record->ended_ns = MIN(record->ended_ns, input->own.now_ns);
-	if (record->model[0] == '\0')
-		model_name_shorten(record->model, log_model_find(&watch->models,
-		    input->status, entry, false));
-	if (record->model[0] == '\0' || entry->awaits_exit)
-		await_models(watch, input, entry);
-	/* The log shows the server's restart, but not the time of its exit. */
-	if (entry->is_cut_off && record->advanced_ns > record->started_ns)
-		record->duration_ms = (double)(record->advanced_ns -
-		    record->started_ns) / NS_PER_MS;
-	watch->records[watch->count++] = *record;
+	entry->is_marked |= may_be_own(watch, record);
 	watch->position = entry->position;
-	watch->log.has_tokens |= !isnan(record->output_tokens);
+	watch->log.has_tokens |= entry->has_tasks;
+	copy = vec_append(&watch->entries, &watch->count, &watch->capacity);
+	if (copy != NULL)
+		*copy = *entry;
 }
 
 static void
@@ -166,8 +151,8 @@ add_status(struct log_watch *watch, const struct log_watch_input *input,
 {
 	watch->position = status->position;
 	watch->source = status->source;
-	watch->marked += status->marked;
-	watch->marked_errors += status->marked_errors;
+	watch->status = *status;
+	watch->status_ms = input->now_ms;
 	watch->log.has_tokens = status->has_tokens;
 	watch->log.has_progress = status->has_progress;
 	watch->log.crash = status->crash;
@@ -245,14 +230,19 @@ check_silence(struct log_watch *watch, const struct log_watch_input *input)
 	retry_later(watch, input->now_ms);
 }
 
-static void
-list_running(struct log_watch *watch, const struct log_watch_input *input)
+/* The log's own clock runs on while its follower has nothing to report. */
+static int64_t
+get_horizon_ns(const struct log_watch *watch,
+    const struct log_watch_input *input)
 {
-	log_running_update(&watch->running, &watch->models, input->status,
-	    watch->sending_ns, input->own.now_ns);
-	watch->wants_models |= watch->running.wants_models;
-	watch->log.running = watch->running.direct;
-	watch->log.running_count = watch->running.direct_count;
+	int64_t ms = watch->status.through_ms;
+
+	if (!watch->status.is_holding || !watch->stream.is_open)
+		ms += MAX(input->now_ms - watch->status_ms - ROUND_MS, 0);
+	if (watch->ready < watch->count)
+		return MIN(ms * NS_PER_MS,
+		    watch->entries[watch->ready].record.ended_ns);
+	return ms * NS_PER_MS;
 }
 
 void
@@ -261,18 +251,17 @@ log_watch_update(struct log_watch *watch, const struct log_watch_input *input)
 	bool is_up = input->status->state == DROVER_BACKEND_STATE_UP;
 
 	watch->is_up = is_up;
-	watch->wants_models = false;
 	if (watch->is_ollama && (!input->status->mark.is_wanted ||
 	    input->status->mark.is_rejected))
 		watch->marked_ns = input->own.now_ns + MARK_DELAY_NS;
 	if (input->own.is_routing || input->own.has_plan ||
 	    input->status->canary_pending)
 		watch->sending_ns = input->own.now_ns;
-	watch->count -= watch->log.count;
+	watch->count -= watch->ready;
 	if (watch->count > 0)
-		memmove(watch->records, watch->records + watch->log.count,
-		    watch->count * sizeof(*watch->records));
-	watch->marked = watch->marked_errors = 0;
+		memmove(watch->entries, watch->entries + watch->ready,
+		    watch->count * sizeof(*watch->entries));
+	watch->before = watch->position;
 	if (input->now_ms - watch->skipped_ms > FLOODED_MS)
 		watch->skipped_ms = 0;
 	if (watch->log.state == SERVER_LOG_NONE ||
@@ -280,12 +269,17 @@ log_watch_update(struct log_watch *watch, const struct log_watch_input *input)
 		set_state(watch, SERVER_LOG_OPENING, "");
 	log_model_update(&watch->models, input->status,
 	    input->own.now_ns / NS_PER_MS);
-	retry_unnamed(watch, input);
 	if (watch->stream.is_open)
 		read_reports(watch, input);
 	if (watch->stream.is_open)
 		check_silence(watch, input);
-	if (is_up && watch->server != input->server) {
+	if (input->status->state == DROVER_BACKEND_STATE_DOWN ||
+	    (is_up && watch->server != 0 && watch->server != input->server &&
+	    watch->pid != input->status->server))
+		watch->exited_ns = input->own.now_ns;
+	/* The follower finds the runners through the server's process. */
+	if (is_up && (watch->server != input->server || (watch->stream.is_open &&
+	    input->status->server != 0 && watch->pid != input->status->server))) {
 		watch->server = input->server;
 		watch->failures = 0;
 		retry_later(watch, input->now_ms);
@@ -293,24 +287,16 @@ log_watch_update(struct log_watch *watch, const struct log_watch_input *input)
 	if (is_up && !watch->stream.is_open && input->now_ms >= watch->retry_ms)
 		open_log(watch, input);
 	watch->canary_ns = input->status->canary_wall_ns;
-	list_running(watch, input);
-	watch->log.records = watch->records;
-	watch->log.count = watch->is_ollama ? watch->count : own_tasks_remove(
-	    &watch->own, &input->own, watch->records, &watch->count);
-	if (watch->unnamed_count > 0)
-		watch->log.count = watch->unnamed[0].index;
-}
-
-const struct log_position *
-log_watch_get_position(const struct log_watch *watch)
-{
-	return watch->unnamed_count > 0 ? &watch->unnamed[0].before :
-	    &watch->position;
+	log_running_update(&watch->running, &watch->models, input->status,
+	    watch->sending_ns, input->own.now_ns);
+	watch->ready = watch->is_ollama ? watch->count : own_tasks_remove(
+	    &watch->own, &input->own, watch->entries, &watch->count);
+	watch->horizon_ns = get_horizon_ns(watch, input);
 }
 
 void
 log_watch_close(struct log_watch *watch)
 {
 	log_stream_close(&watch->stream);
-	free(watch->records);
+	free(watch->entries);
 }

@@ -18,24 +18,8 @@ struct log_watch_input {
 	bool				 has_client;	/* a direct one */
 	/* The effector is looking for the server's unit or container. */
 	bool				 seeks_owner;
-	/* The UNIX time of a runner's last death, or 0, and its model or "". */
-	int64_t				 died_ns;
-	const char			*dead_model;
-	/* The port shows the requests that start after this time, unless 0. */
-	int64_t				 captured_ns;
 	/* For Ollama, only the time must be set. */
 	struct own_tasks_sample		 own;
-};
-
-#define LOG_UNNAMED_MAX	16
-
-/* A record that awaits a poll of the models.  It delays all later ones. */
-struct log_unnamed {
-	struct log_entry	entry;
-	struct log_position	before;
-	size_t			index;		/* in the records */
-	int64_t			read_ms;
-	double			probes;		/* the count at that time */
 };
 
 /* Zero it, and set the first group of members. */
@@ -47,10 +31,20 @@ struct log_watch {
 
 	/* The results of the latest update. */
 	struct server_log	 log;
-	unsigned int		 marked, marked_errors;
+	/*
+	 * The first "ready" entries are new, and follow the position "before".
+	 * A task is marked if it may be drover's.
+	 */
+	struct log_entry	*entries;
+	size_t			 ready, count, capacity;
+	struct log_position	 before;
+	struct log_status	 status;	/* the latest one */
+	/* No later entry has ended before this UNIX time. */
+	int64_t			 horizon_ns;
+	/* When the server was last seen to be down or replaced, or 0. */
+	int64_t			 exited_ns;
 	int64_t			 source;	/* 0 while no log is open */
 	bool			 is_up;		/* the server responds */
-	bool			 wants_models;	/* poll them at once */
 	/* The log has never worked, so drover's requests need no mark. */
 	bool			 is_unmarked;
 
@@ -58,10 +52,7 @@ struct log_watch {
 	struct log_model	 models;
 	struct log_running	 running;
 	struct own_tasks	 own;
-	struct request_report	*records;
-	size_t			 count, capacity;
-	struct log_unnamed	 unnamed[LOG_UNNAMED_MAX];
-	size_t			 unnamed_count;
+	int			 pid;	/* as given to the follower */
 	uint64_t		 server;
 	unsigned int		 failures;	/* since the log last worked */
 	int64_t			 canary_ns;
@@ -71,15 +62,12 @@ struct log_watch {
 	int64_t			 sending_ns;
 	/* These times are in CLOCK_MONOTONIC, or 0. */
 	int64_t			 retry_ms, reported_ms, understood_ms;
-	int64_t			 expected_ms, skipped_ms;
+	int64_t			 expected_ms, skipped_ms, status_ms;
 };
 
-/* Call this at each tick.  It replaces the records in watch->log. */
+/* Call this at each tick.  It replaces the entries. */
 void	log_watch_update(struct log_watch *watch,
 	    const struct log_watch_input *input);
-/* Return the position after the records that have been passed on. */
-const struct log_position *log_watch_get_position(
-	    const struct log_watch *watch);
 void	log_watch_close(struct log_watch *watch);
 
 #endif

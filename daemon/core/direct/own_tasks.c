@@ -46,12 +46,18 @@ match_routed(struct own_tasks *own)
 }
 
 static bool
-match_once(struct own_tasks *own, const struct own_task *task)
+is_matched(const struct own_tasks *own, const struct own_task *task)
 {
 	for (size_t i = 0; i < OWN_TASKS_ROUTED_MAX; i++)
 		if (own->matched_ns[i] == task->ended_ns)
-			return false;
-	if (!match_routed(own))
+			return true;
+	return false;
+}
+
+static bool
+match_once(struct own_tasks *own, const struct own_task *task)
+{
+	if (is_matched(own, task) || !match_routed(own))
 		return false;
 	own->matched_ns[own->matched_count++ % OWN_TASKS_ROUTED_MAX] =
 	    task->ended_ns;
@@ -94,24 +100,44 @@ may_be_own(struct own_tasks *own, const struct request_report *record)
 	    own->routed_ns >= start_ns - REPORT_NS);
 }
 
+/* A routed completion without a task of its length had several prompts. */
+static bool
+may_be_in_batch(const struct own_tasks *own,
+    const struct own_tasks_sample *sample, const struct request_report *record)
+{
+	const struct own_task *task = sample->routed;
+
+	for (size_t i = 0; i < sample->routed_count; i++, task++)
+		if (task->batch_ns != 0 && !is_matched(own, task) &&
+		    record->started_ns >= task->batch_ns - NS_PER_S &&
+		    record->ended_ns <= task->ended_ns + NS_PER_S)
+			return true;
+	return false;
+}
+
 size_t
 own_tasks_remove(struct own_tasks *own, const struct own_tasks_sample *sample,
-    struct request_report *records, size_t *count)
+    struct log_entry *entries, size_t *count)
 {
+	const struct request_report *record;
 	size_t left = 0, direct = 0;
 	bool is_due = true;
 
 	add_sample(own, sample);
 	for (size_t i = 0; i < *count; i++)
-		if (!match_exactly(own, sample, &records[i]))
-			records[left++] = records[i];
+		if (!match_exactly(own, sample, &entries[i].record))
+			entries[left++] = entries[i];
 	*count = 0;
 	for (size_t i = 0; i < left; i++) {
-		is_due &= llabs(sample->now_ns - records[i].ended_ns) >=
-		    REPORT_NS;
-		if (is_due && may_be_own(own, &records[i]))
+		record = &entries[i].record;
+		is_due &= llabs(sample->now_ns - record->ended_ns) >=
+		    REPORT_NS && (sample->batch_ns == 0 ||
+		    record->started_ns < sample->batch_ns - NS_PER_S ||
+		    left >= OWN_TASKS_ROUTED_MAX);
+		if (is_due && (may_be_own(own, record) ||
+		    may_be_in_batch(own, sample, record)))
 			continue;
-		records[(*count)++] = records[i];
+		entries[(*count)++] = entries[i];
 		direct += is_due;
 	}
 	return direct;

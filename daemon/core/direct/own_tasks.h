@@ -6,7 +6,7 @@
 #ifndef DROVER_CORE_DIRECT_OWN_TASKS_H
 #define DROVER_CORE_DIRECT_OWN_TASKS_H
 
-#include "serverlog/request_report.h"
+#include "serverlog/log_wire.h"
 
 #define OWN_TASKS_SECONDS	10
 #define OWN_TASKS_ROUTED_MAX	128
@@ -17,10 +17,14 @@ struct own_tasks_sample {
 	double	ended;		/* the router's count of finished requests */
 	bool	is_routing;	/* a routed request is in flight */
 	bool	has_plan;	/* the effector may be sending requests */
+	/* The start of the oldest running request for a completion, or 0. */
+	int64_t	batch_ns;
 	/* Some of the routed requests that have ended recently. */
 	struct own_task {
 		int64_t	ended_ns;
 		double	tokens;
+		/* Its start if it can have had several prompts, or else 0. */
+		int64_t	batch_ns;
 	}	routed[OWN_TASKS_ROUTED_MAX];
 	size_t	routed_count;
 };
@@ -37,11 +41,11 @@ struct own_tasks {
 };
 
 /*
- * Remove drover's requests from the records, and reduce *count.  Returns how
- * many records at the start are direct.  The others must be passed again.
+ * Remove drover's requests from the entries, and reduce *count.  Returns how
+ * many entries at the start are direct.  The others must be passed again.
  */
 size_t	own_tasks_remove(struct own_tasks *own,
 	    const struct own_tasks_sample *sample,
-	    struct request_report *records, size_t *count);
+	    struct log_entry *entries, size_t *count);
 
 #endif

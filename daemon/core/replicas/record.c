@@ -47,7 +47,7 @@ records_begin(struct replica_records *records, struct backend_status *status,
 		records->list[i].work_s *= decay;
 	records->now_ms = now_ms;
 	records->now_ns = now_ns;
-	records->ended_count = records->running_count = 0;
+	records->ended_count = records->running_count = records->task_count = 0;
 	records->shows_progress = false;
 	for (size_t i = 0; i < records->count; i++)
 		for (size_t source = 0; source < REQUEST_SOURCES; source++) {
@@ -232,11 +232,10 @@ list_ended(struct replica_records *records, const struct replica_record *record,
 }
 
 static void
-list_running(struct replica_records *records,
+list_report(struct request_report **list, size_t *count, size_t *capacity,
     const struct request_report *report)
 {
-	struct request_report *copy = vec_append(&records->running,
-	    &records->running_count, &records->running_capacity);
+	struct request_report *copy = vec_append(list, count, capacity);
 
 	if (copy != NULL)
 		*copy = *report;
@@ -260,13 +259,19 @@ records_report(struct replica_records *records,
 	int64_t at_ms = MAX(records->now_ms -
 	    MAX(records->now_ns - report->ended_ns, 0) / NS_PER_MS, 1);
 
-	assert(report->kind == REPORT_OF_REQUEST);
+	assert(report->kind != REPORT_OF_PULL);
 	history->seen_ms = MAX(history->seen_ms, at_ms);
 	add_use(record, report);
+	if (report->kind == REPORT_OF_TASK) {
+		list_report(&records->tasks, &records->task_count,
+		    &records->task_capacity, report);
+		return;
+	}
 	if (report->stage != REQUEST_ENDED) {
 		history->running += report->count;
 		if (report->id != 0 && has_traits(report->source, OF_DIRECT))
-			list_running(records, report);
+			list_report(&records->running, &records->running_count,
+			    &records->running_capacity, report);
 		return;
 	}
 	assert(report->count > 0);
@@ -286,6 +291,7 @@ records_free(struct replica_records *records)
 {
 	free(records->ended);
 	free(records->running);
+	free(records->tasks);
 }
 
 struct request_history
@@ -340,6 +346,15 @@ record_running_at(const struct backend_status *status, size_t index)
 	return status->records != NULL &&
 	    index < status->records->running_count ?
 	    &status->records->running[index] : NULL;
+}
+
+const struct request_report *
+record_task_at(const struct backend_status *status, size_t index)
+{
+	const struct replica_records *records = status->records;
+
+	return records != NULL && index < records->task_count ?
+	    &records->tasks[index] : NULL;
 }
 
 bool

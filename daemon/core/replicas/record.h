@@ -82,6 +82,12 @@ struct replica_records {
 	/* The running direct requests that a source can tell apart. */
 	struct request_report	*running;
 	size_t			 running_count, running_capacity;
+	/*
+	 * The direct tasks that are running, and those that have ended in this
+	 * tick without a known request.
+	 */
+	struct request_report	*tasks;
+	size_t			 task_count, task_capacity;
 	bool			 shows_progress;
 	int64_t			 now_ms, now_ns;
 	/* These belong to sources.c. */
@@ -123,6 +129,9 @@ const struct request_report *record_ended_at(
  */
 const struct request_report *record_running_at(
 	    const struct backend_status *status, size_t index);
+/* Likewise for the tasks. */
+const struct request_report *record_task_at(
+	    const struct backend_status *status, size_t index);
 /* Check whether a source has shown the progress of this server's requests. */
 bool	record_shows_progress(const struct backend_status *status);
 /*
@@ -141,5 +150,8 @@ const char *record_find_main_model(const struct backend_status *statuses,
 #define RECORD_EACH_RUNNING(report, status)				\
 	for (size_t report##_index = 0; ((report) = record_running_at(	\
 	    status, report##_index)) != NULL; report##_index++)
+#define RECORD_EACH_TASK(report, status)				\
+	for (size_t report##_index = 0; ((report) = record_task_at(status, \
+	    report##_index)) != NULL; report##_index++)
 
 #endif

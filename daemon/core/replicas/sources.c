@@ -230,7 +230,8 @@ may_be_cut(const struct request_report *logged)
 		return logged->status == 0 ? logged->output_tokens > 0 :
 		    logged->status < 400;
 	return logged->result == REPORT_SERVED &&
-	    isnan(logged->output_tokens) && logged->duration_ms < PRECISE_MS &&
+	    isnan(logged->output_tokens) && !logged->is_pooled &&
+	    logged->duration_ms < PRECISE_MS &&
 	    report_has_whole_seconds(logged);
 }
 
@@ -267,7 +268,8 @@ sources_add_logged(struct replica_records *records,
 	bool is_warm = is_served && logged->load_ms == 0 &&
 	    status->value[BACKEND_METRIC_models_loaded] >= 1;
 
-	report.is_complete = (is_served && logged->prompt_tokens > 0) ||
+	report.is_complete = (is_served &&
+	    (logged->prompt_tokens > 0 || logged->is_pooled)) ||
 	    (is_warm && records->was_warm && records->listener == listener);
 	report.is_wrong_path = logged->path != NULL &&
 	    log_path_find_wrong(logged->path) != NULL;
@@ -279,12 +281,26 @@ sources_add_logged(struct replica_records *records,
 }
 
 void
-sources_add_logged_running(struct replica_records *records,
-    const struct request_report *running, size_t count, bool shows_progress)
+sources_add_task(struct replica_records *records,
+    const struct request_report *task)
 {
-	records->shows_progress |= shows_progress;
-	for (size_t i = 0; i < count; i++)
-		report_progress(records, running[i], SOURCE_LOG);
+	struct request_report report = *task;
+
+	report.kind = REPORT_OF_TASK;
+	if (task->stage == REQUEST_ENDED)
+		report_ended(records, &report, SOURCE_LOG);
+	else
+		report_progress(records, report, SOURCE_LOG);
+}
+
+void
+sources_add_logged_running(struct replica_records *records,
+    const struct request_report *task)
+{
+	struct request_report report = *task;
+
+	report.kind = REPORT_OF_REQUEST;
+	report_progress(records, report, SOURCE_LOG);
 }
 
 void

@@ -31,10 +31,12 @@ void	sources_add_status(struct replica_records *records,
 void	sources_add_logged(struct replica_records *records,
 	    const struct backend_status *status, uint64_t listener,
 	    const struct request_report *logged);
-/* Report the direct requests that a log shows as running. */
+/* Report a direct task that is running, or has ended without a request. */
+void	sources_add_task(struct replica_records *records,
+	    const struct request_report *task);
+/* List a running task in the place of its request. */
 void	sources_add_logged_running(struct replica_records *records,
-	    const struct request_report *running, size_t count,
-	    bool shows_progress);
+	    const struct request_report *task);
 /* Report a request that has ended or is running on the server's port. */
 void	sources_add_captured(struct replica_records *records,
 	    const struct request_report *captured);

@@ -385,7 +385,8 @@ count_ending(struct direct_counts *counts, struct direct_traffic *traffic,
     const struct tally_ending *ending, const struct request_report *record)
 {
 	/* A request with an ID had a task, so its log does show tokens. */
-	traffic->has_served |= ending->has_response && record->id == 0;
+	traffic->has_served |= ending->has_response && record->id == 0 &&
+	    !record->is_pooled;
 	traffic->logged[BACKEND_COUNT_REQUESTS]++;
 	traffic->logged[BACKEND_COUNT_TOKENS] += stream == NULL ?
 	    fmax(row.tokens, 0) : direct_stream_add(stream, record, row.model);
@@ -420,6 +421,7 @@ direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
 
 	/* A served request with only a prompt is an embedding. */
 	ending.is_unmetered = ending.has_response && isnan(row->tokens) &&
+	    !record->is_pooled &&
 	    (record->result != REPORT_SERVED || isnan(row->prompt_tokens));
 	name_request(counts, row, stream, record);
 	hold_request(counts, row);
@@ -516,6 +518,34 @@ direct_counts_add_running(struct direct_counts *counts,
 	describe_progress(&running->progress, row, report, is_silent);
 	explain_progress(row, &running->progress, is_silent);
 	describe_program(row, report);
+}
+
+void
+direct_counts_add_task(struct direct_counts *counts,
+    struct direct_traffic *traffic, const char *backend,
+    const struct request_report *task)
+{
+	const char *model = task->model[0] != '\0' ? task->model :
+	    COUNTS_UNKNOWN_MODEL;
+	json_t *usage = get_usage(counts, task->client[0] != '\0' ?
+	    task->client : REQUEST_UNKNOWN_CLIENT, model, task->ended_ns);
+	struct tally_counts work = { .tokens = fmax(task->output_tokens, 0) };
+	struct direct_stream *stream;
+
+	add_usage(usage, "prompt_tokens", task->prompt_tokens);
+	add_usage(usage, "cached_tokens", task->cached_tokens);
+	add_usage(usage, "output_tokens", task->output_tokens);
+	if (task->is_estimated && task->path[0] == '\0')
+		add_usage(usage, "estimated_tokens", work.tokens +
+		    fmax(task->prompt_tokens, 0));
+	if (counts->now_ns - task->ended_ns > CURRENT_NS)
+		return;
+	stream = direct_streams_open(&counts->streams, backend, task->id,
+	    counts->now_ms);
+	if (stream == NULL)
+		tally_add(&counts->tally, model, &work, counts->now_ms);
+	traffic->logged[BACKEND_COUNT_TOKENS] += stream == NULL ? work.tokens :
+	    direct_stream_add(stream, task, model);
 }
 
 /*

@@ -65,6 +65,10 @@ void	direct_counts_release_all(struct direct_counts *counts);
 void	direct_counts_add_running(struct direct_counts *counts,
 	    struct direct_traffic *traffic, const char *backend,
 	    const struct request_report *report);
+/* Count the tokens of an ended task that has no known request. */
+void	direct_counts_add_task(struct direct_counts *counts,
+	    struct direct_traffic *traffic, const char *backend,
+	    const struct request_report *task);
 /*
  * Count the work that a server's counters show beyond that of the router.  Call
  * this at every tick, for a backend whose log is not used.

@@ -41,7 +41,7 @@ logged_work_measure(struct logged_work *work,
 		    1000 * report->output_tokens /
 		    (report->generation_ms + unexplained_ms));
 	/* A response can count cached tokens without saying so. */
-	if (report->is_read && isnan(report->cached_tokens))
+	if (isnan(report->cached_tokens))
 		return;
 	if (tokens >= PROMPT_TOKENS_MIN && report->prompt_ms > 0)
 		work->prompt_speed = 1000 * tokens /
@@ -56,7 +56,8 @@ logged_work_measure(struct logged_work *work,
 void
 logged_work_end(struct logged_work *work, const struct request_report *report)
 {
-	int64_t task = report_get_task(report);
+	int64_t task = report->kind == REPORT_OF_TASK ? report->id :
+	    report->task_id;
 
 	if (report->result == REPORT_SERVED ||
 	    (task != 0 && task != work->id))
@@ -109,7 +110,7 @@ logged_work_add(struct logged_work *work, const struct request_report *report,
 	work->requests++;
 	work->needed_s += estimate_s(work, report);
 	if (has_advanced) {
-		work->id = report_get_task(report);
+		work->id = report->id;
 		work->advanced_ns = report->advanced_ns;
 	}
 	return has_advanced;

@@ -32,16 +32,9 @@ struct server_log {
 	bool			 has_tokens;	/* it has shown token counts */
 	bool			 has_progress;	/* of running tasks */
 	struct log_crash	 crash;
-	/*
-	 * The direct requests and the pulls that are new in this tick, oldest
-	 * first; see serverlog/request_report.h.  The module "bypass" replaces
-	 * them in its sample hook.  Read the requests from replicas/record.h.
-	 */
-	const struct request_report *records;
-	size_t			 count;
-	/* Likewise for the direct requests that are running. */
-	const struct request_report *running;
-	size_t			 running_count;
+	/* The direct pulls that have ended in this tick, oldest first. */
+	const struct request_report *pulls;
+	size_t			 pull_count;
 };
 
 #endif

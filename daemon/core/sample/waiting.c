@@ -515,31 +515,35 @@ get_asked_model(struct backend_waiting *waiting,
 }
 
 static void
+note_end(struct backend_waiting *waiting, const struct backend_status *status,
+    const struct request_report *report)
+{
+	struct waiting_model *model;
+
+	for (size_t i = 0; i < waiting->count; i++)
+		logged_work_end(&waiting->models[i].logged, report);
+	if (report->result == REPORT_SERVED &&
+	    (model = get_asked_model(waiting, status, report->model)) != NULL)
+		logged_work_measure(&model->logged, report);
+}
+
+static void
 read_ended(struct backend_waiting *waiting, const struct backend_status *status)
 {
 	const struct request_report *report;
-	struct waiting_model *model;
 
 	RECORD_EACH_ENDED(report, status) {
-		for (size_t i = 0; i < waiting->count; i++)
-			logged_work_end(&waiting->models[i].logged, report);
-		if (report->result == REPORT_SERVED) {
-			/* The figures may be those of another model. */
-			if (report->is_concurrent &&
-			    !report->is_read &&
-			    status->value[BACKEND_METRIC_models_loaded] > 1)
-				continue;
-			model = get_asked_model(waiting, status, report->model);
-			if (model != NULL)
-				logged_work_measure(&model->logged, report);
-		} else if (!report_is_error(report) &&
-		    report_get_task(report) == 0 &&
-		    !(report->output_tokens > 0) &&
+		note_end(waiting, status, report);
+		if (report->result != REPORT_SERVED &&
+		    !report_is_error(report) && report->task_id == 0 &&
+		    !report->is_pooled && !(report->output_tokens > 0) &&
 		    report->duration_ms >= UNANSWERED_MS &&
-		    !(report->load_ms > 0)) {
+		    !(report->load_ms > 0))
 			waiting->unanswered_ms = status->records->now_ms;
-		}
 	}
+	RECORD_EACH_TASK(report, status)
+		if (report->stage == REQUEST_ENDED)
+			note_end(waiting, status, report);
 }
 
 void
@@ -558,9 +562,8 @@ waiting_read_record(struct backend_waiting *waiting,
 		logged_work_begin(&waiting->models[i].logged, status);
 	if (!record_shows_progress(status))
 		return;
-	RECORD_EACH_RUNNING(report, status) {
-		/* It may be waiting for a slot or a load, unlike a task. */
-		if (report->is_read)
+	RECORD_EACH_TASK(report, status) {
+		if (report->stage == REQUEST_ENDED)
 			continue;
 		waiting->has_stalled |= status->records->now_ns -
 		    report->advanced_ns >= POLL_LAG_NS;

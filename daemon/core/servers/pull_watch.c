@@ -112,10 +112,9 @@ read_direct_pulls(struct pull_watch *watch, const char *backend,
 	const struct request_report *record;
 	struct watched_pull *pull;
 
-	for (size_t i = 0; i < log->count; i++) {
-		record = &log->records[i];
-		if (record->kind != REPORT_OF_PULL ||
-		    record->status / 100 == 4)
+	for (size_t i = 0; i < log->pull_count; i++) {
+		record = &log->pulls[i];
+		if (record->status / 100 == 4)
 			continue;
 		pull = get_pull(watch, backend);
 		if (record->pull_error != PULL_ERROR_NONE) {

@@ -205,22 +205,14 @@ add_response(struct timings *timings, struct timed_backend *backend,
 
 static void
 add_direct(struct timings *timings, struct timed_backend *backend,
-    const struct backend_status *status)
+    const struct backend_status *status, const struct request_report *record)
 {
-	const struct request_report *record;
 	struct request_timing timing;
 
-	RECORD_EACH_ENDED(record, status) {
-		if (record->model[0] == '\0' ||
-		    !sources_convert_record(record, &timing))
-			continue;
-		/* The logged speed may be that of another model. */
-		if (record->is_concurrent && !record->is_read &&
-		    status->value[BACKEND_METRIC_models_loaded] > 1)
-			timing.tokens = NAN;
+	if (record->model[0] != '\0' && record->stage == REQUEST_ENDED &&
+	    !record->is_pooled && sources_convert_record(record, &timing))
 		add_response(timings, backend, status, record->model, &timing,
 		    record->ended_ns);
-	}
 }
 
 /* The backends of a node may share its processors, so count them all. */
@@ -326,6 +318,7 @@ sample_backend(struct timings *timings, size_t which, double running,
 	const struct backends *backends = timings->core->backends;
 	const struct backend_status *status = &backends->statuses[which];
 	struct backend_entry *entry = backends_get_entry(backends, which);
+	const struct request_report *record;
 	struct timed_backend *backend;
 
 	if (entry == NULL)
@@ -344,7 +337,10 @@ sample_backend(struct timings *timings, size_t which, double running,
 		if (strcmp(rows[i].backend, status->name) == 0)
 			add_response(timings, backend, status, rows[i].model,
 			    &rows[i].timing, rows[i].serial);
-	add_direct(timings, backend, status);
+	RECORD_EACH_ENDED(record, status)
+		add_direct(timings, backend, status, record);
+	RECORD_EACH_TASK(record, status)
+		add_direct(timings, backend, status, record);
 	entry->traffic.speed.drop = find_drop(backend);
 }
 

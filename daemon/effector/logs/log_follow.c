@@ -4,12 +4,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "collect/process_table.h"
 #include "effector/rights/server_user.h"
 #include "lib/file.h"
 #include "lib/hash.h"
@@ -146,6 +148,28 @@ exit_if_abandoned(int number)
 	errno = saved;
 }
 
+/*
+ * A container's runners listen on its own loopback interface.  If this fails,
+ * the follower notices that it is elsewhere, and sends no polls.
+ */
+static void
+enter_network(int server)
+{
+	char path[32];
+	int file;
+
+	if (server == 0 ||
+	    netns_of_process(server) == netns_of_process(getpid()))
+		return;
+	str_setf(path, sizeof(path), "/proc/%d/ns/net", server);
+	if ((file = open(path, O_RDONLY | O_CLOEXEC)) == -1)
+		return;
+	/* The process is checked only now, because its ID can be reused. */
+	if (program_of_process(server).role == PROGRAM_SERVER)
+		(void)setns(file, CLONE_NEWNET);
+	close(file);
+}
+
 static int
 follow(struct log_follower_input *input)
 {
@@ -154,6 +178,7 @@ follow(struct log_follower_input *input)
 	input->core = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 	if (input->core == -1)
 		return -errno;
+	enter_network(input->server);
 	(void)sigaction(SIGALRM, &(struct sigaction){
 	    .sa_handler = exit_if_abandoned, .sa_flags = SA_RESTART }, NULL);
 	error = server_user_run(NULL, &(struct server_task){
@@ -215,6 +240,8 @@ log_follow(struct log_source *source, const json_t *request, char problem[512])
 {
 	struct log_follower_input input = {
 		.is_ollama = json_get_flag(request, "ollama"),
+		.server = (int)json_get_integer(request, "server"),
+		.port = (uint16_t)json_get_integer(request, "port"),
 		.source = (int64_t)(hash_string(hash_string(source->user,
 		    source->name), source->container.id) >> 1 | 1) };
 	struct log_source second, *last = source;

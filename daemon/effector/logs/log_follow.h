@@ -25,6 +25,9 @@ struct log_follower_input {
 	bool			is_ollama;
 	struct log_position	position;
 	int64_t			source;
+	/* The server's process or 0, and the port in its URL. */
+	int			server;
+	uint16_t		port;
 };
 
 /* Return the time after which the lines of a journal or an engine are new. */

@@ -9,12 +9,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "effector/unprivileged/runner_poll.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/util.h"
 
 /* The log is read in rounds, so that one wakeup serves many lines. */
 #define ROUND_MS	250
+/* A slot shows a task's ID only until the next task. */
+#define HASTE_MS	50
 #define ROUND_BYTES	1048576
 /* A line and a record each cost about as much as this many bytes. */
 #define LINE_BYTES	32
@@ -54,8 +57,24 @@ struct log_follower {
 	int64_t			 round_ns;	/* UNIX time */
 	bool			 is_rotated;
 	struct part_reader	 readers[LOG_OUTPUTS];
+	/* The reports of a round are sent together, so that more fit. */
+	struct buf		 reports;
+	/* The last status has kept the core's clock of the log from running. */
+	bool			 was_holding;
+	struct runner_polls	 polls;
 	struct log_tracker	 tracker;
 };
+
+static void
+flush_reports(struct log_follower *follower)
+{
+	struct buf *reports = &follower->reports;
+
+	if (follower->error == 0 && reports->length > 0)
+		follower->error = file_write_all(follower->input->core,
+		    reports->text, reports->length);
+	reports->length = 0;
+}
 
 static void
 send_report(struct log_follower *follower, json_t *report)
@@ -64,11 +83,12 @@ send_report(struct log_follower *follower, json_t *report)
 	size_t length = json_dumpb(report, text, sizeof(text), JSON_COMPACT);
 
 	json_decref(report);
-	if (follower->error != 0 || length == 0 || length >= sizeof(text))
+	if (length == 0 || length >= sizeof(text))
 		return;
 	text[length] = '\n';
-	follower->error = file_write_all(follower->input->core, text,
-	    length + 1);
+	buf_add(&follower->reports, text, length + 1);
+	if (follower->reports.length >= 8 * LOG_REPORT_BYTES)
+		flush_reports(follower);
 }
 
 static void
@@ -90,7 +110,9 @@ send_status(struct log_follower *follower)
 	for (size_t i = 0; i < count; i++)
 		send_report(follower, log_wire_pack_entry(&running[i]));
 	send_report(follower, log_wire_pack_status(status));
-	status->understood = status->marked = status->marked_errors = 0;
+	flush_reports(follower);
+	follower->was_holding = status->is_holding;
+	status->understood = 0;
 	status->has_skipped = follower->tracker.has_task_news = false;
 	follower->status_ms = clock_ms(CLOCK_MONOTONIC);
 }
@@ -327,16 +349,26 @@ is_flooded(struct log_follower *follower, int64_t now_ms)
 	    now_ms - follower->lagging_ms >= FLOOD_MS;
 }
 
+static bool
+has_news(const struct log_follower *follower)
+{
+	return follower->tracker.status.understood > 0 ||
+	    follower->tracker.has_task_news || follower->was_holding ||
+	    follower->reports.length > 0;
+}
+
 /* Returns false once the core has closed the connection. */
 static bool
 await_round(const struct log_follower *follower)
 {
 	struct pollfd files[] = { { follower->input->core, POLLIN, 0 },
 		{ follower->readers[0].file, POLLIN, 0 } };
+	const struct log_tracker *tracker = &follower->tracker;
 
-	(void)poll(files, 1, ROUND_MS);
-	if (!is_file(&follower->readers[0]) &&
-	    follower->tracker.pending_count == 0)
+	(void)poll(files, 1, log_runners_need_haste(&tracker->runners,
+	    &tracker->tasks, clock_ms(CLOCK_REALTIME)) ? HASTE_MS : ROUND_MS);
+	if (!is_file(&follower->readers[0]) && !has_news(follower) &&
+	    !tracker->status.is_holding && !follower->polls.is_active)
 		(void)poll(files, ARRAY_SIZE(files), LOG_STATUS_MS / 2);
 	return files[0].revents == 0;
 }
@@ -370,12 +402,12 @@ follow(struct log_follower *follower)
 			follower->read_ms = now_ms;
 		else if (follower->is_rotated && !awaits_second(follower))
 			break;
+		runner_polls_step(&follower->polls, tracker);
 		/* The lines may be old, so the log has a clock of its own. */
 		log_tracker_advance(tracker, tracker->now.ms + now_ms -
 		    follower->read_ms);
-		if (tracker->status.understood + tracker->status.marked > 0 ||
-		    tracker->has_task_news ||
-		    now_ms - follower->status_ms >= LOG_STATUS_MS / 2)
+		if (now_ms - follower->status_ms >= (has_news(follower) ?
+		    ROUND_MS - HASTE_MS : LOG_STATUS_MS / 2))
 			send_status(follower);
 	} while (follower->error == 0 && await_round(follower));
 	return 0;
@@ -431,6 +463,8 @@ log_follower_run(const struct log_follower_input *input)
 		return -ENOMEM;
 	follower->input = input;
 	follower->round_ns = input->position.ns;
+	follower->reports.grows = true;
+	runner_polls_start(&follower->polls, input->server, input->port);
 	splitter = &follower->readers[0].splitter;
 	tracker = &follower->tracker;
 	tracker->is_ollama = input->is_ollama;
@@ -449,6 +483,8 @@ log_follower_run(const struct log_follower_input *input)
 	send_status(follower);
 	if (splitter->http_status >= 400)
 		error = splitter->http_status == 404 ? -ENOENT : -ENOTSUP;
+	runner_polls_stop(&follower->polls);
+	free(follower->reports.text);
 	free(follower);
 	return error;
 }

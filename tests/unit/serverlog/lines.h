@@ -1,10 +1,8 @@
-/* Lines of a server's log, and a tracker that reads them. */
+/* Lines of a server's log, for the fixture in chain.h. */
 #ifndef DROVER_TESTS_SERVERLOG_LINES_H
 #define DROVER_TESTS_SERVERLOG_LINES_H
 
-#include "lib/util.h"
-#include "serverlog/log_splitter.h"
-#include "tests/unit/suite.h"
+#include "tests/unit/serverlog/chain.h"
 
 #define ACCESS(status, duration, target)				\
 	"[GIN] 2027/01/01 - 10:00:00 | " #status " | " duration		\
@@ -29,46 +27,10 @@
 	SLOT(task, "stop processing: n_tokens = " #tokens ", truncated = 0")
 #define LISTENING	MESSAGE("INFO", "routes.go", "\"Listening on :11434\"")
 
-static struct log_tracker tracker;
-static struct log_splitter splitter;
-static struct request_report records[4];
-static size_t count, windows, blobs, awaiting;
+#define ALONE	MESSAGE("INFO", "sched.go", "\"loaded runners\" count=1")
+#define CANCEL(task)	"srv stop: cancel task, id_task = " #task "\n"
 
-static inline void
-collect(void *context, const struct log_entry *entry)
-{
-	(void)context;
-	windows += entry->window_ms != 0;
-	awaiting += entry->awaits_exit;
-	blobs += entry->blob != 0;
-	records[count++ % ARRAY_SIZE(records)] = entry->record;
-}
-
-static inline void
-begin(enum log_framing framing)
-{
-	tracker = (struct log_tracker){ .is_ollama = true, .slack_ms = 250,
-		.emit = collect, .position.ns = 1000 * NS_PER_S };
-	splitter = (struct log_splitter){ .framing = framing,
-		.tracker = &tracker, .position.ns = 1000 * NS_PER_S };
-	count = windows = blobs = awaiting = 0;
-}
-
-static inline void
-add(int64_t delay_ms, const char *text)
-{
-	splitter.position.ns += delay_ms * NS_PER_MS;
-	log_splitter_add(&splitter, text, strlen(text));
-}
-
-/* Return the number of records that exist three seconds later. */
-static inline size_t
-finish(void)
-{
-	log_tracker_advance(&tracker, tracker.now.ms + 3000);
-	return count;
-}
-
+/* Parse a log that is a file.  Returns the number of its requests. */
 static inline size_t
 parse(const char *text)
 {

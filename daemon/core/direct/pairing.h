@@ -1,0 +1,70 @@
+/*
+ * Pairs requests with a runner's tasks, of which neither names the other.  A
+ * pair is made only if it is forced; see "Pairing" in docs/dev/server-logs.md.
+ * The items of one call are all running or have all ended.  Does no I/O.
+ */
+#ifndef DROVER_CORE_DIRECT_PAIRING_H
+#define DROVER_CORE_DIRECT_PAIRING_H
+
+#include "serverlog/log_wire.h"
+
+/* A request from any source, or a task. */
+struct pair_item {
+	struct log_entry	 entry;
+	/* It is known to have a partner, and all that can fit it are listed. */
+	bool			 needs_partner, is_settled;
+	/* It has a partner already, or must get none. */
+	bool			 is_excluded;
+	struct pair_item	*partner;	/* set by pairing_solve() */
+
+	/* The rest belongs to request_join.c. */
+	struct log_position	 before;	/* the log precedes it here */
+	int64_t			 read_ms, asked_ms;
+	double			 probes;	/* the count at that time */
+	bool			 was_listed, is_paired, is_done;
+	/* A runner has exited as it ended, or its task has logged no end. */
+	bool			 has_exit, is_cut;
+};
+
+struct pairing {
+	struct pair_item	*items;
+	size_t			 count, capacity;
+	/* Two sources can date one moment this far apart. */
+	int64_t			 slack_ns;
+};
+
+#define PAIRING_EACH(item, pairing)					\
+	for ((item) = (pairing)->items; (item) != NULL &&		\
+	    (item) < (pairing)->items + (pairing)->count; (item)++)
+
+/* What is known of an item that has no partner. */
+struct pair_survey {
+	/* The items that fit it, and the set of their results as bits. */
+	size_t		 count;
+	unsigned int	 results;
+	/* What all of them have in common, or else "", NULL and NaN. */
+	const char	*model, *client;
+	const struct known_error *error;
+	double		 load_ms;
+	/* One of them is drover's own request, or was read from the port. */
+	bool		 has_metered;
+	/* Its group has as many tasks as requests, so it has a partner. */
+	bool		 has_partner;
+	/* Its group is complete, but lacks a request or a likely task. */
+	bool		 is_uneven;
+};
+
+static inline bool
+pair_is_task(const struct pair_item *item)
+{
+	return item->entry.record.kind == REPORT_OF_TASK;
+}
+
+/* Return the time at which a request or a task has started. */
+int64_t	pairing_get_start_ns(const struct request_report *report);
+/* Set the partners of the forced pairs, and exclude them. */
+void	pairing_solve(struct pairing *pairing);
+struct pair_survey pairing_survey(const struct pairing *pairing,
+	    const struct pair_item *item);
+
+#endif
