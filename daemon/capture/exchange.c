@@ -6,6 +6,7 @@
 
 #include "capture/result.h"
 #include "lib/secret.h"
+#include "protocol/answer.h"
 #include "protocol/json_member.h"
 #include "protocol/outcome.h"
 #include "protocol/own_request.h"
@@ -209,6 +210,12 @@ parse_body(struct exchange *exchange)
 	} else {
 		if (!multipart_is_form(type))
 			exchange->demand = token_charge_demand(&fields);
+		record->asked_tokens = exchange->demand.limit;
+		record->has_tools = fields.has_tools;
+		/* The other APIs ignore Ollama's options. */
+		if (exchange->is_native && !multipart_is_form(type))
+			record->asked_context = fmax(0,
+			    (double)num_ctx_get(&fields.index));
 		exchange->only_loads = exchange->is_native && !embeds &&
 		    fields.empty;
 		record->is_streamed = !embeds && (fields.has_stream ?
@@ -290,6 +297,8 @@ count_tokens(struct exchange *exchange)
 static void
 add_to_tail(struct exchange *exchange, const char *bytes, size_t length)
 {
+	size_t fresh = MIN(exchange->tail_length, ANSWER_OVERLAP_BYTES) +
+	    length;
 	char *tail = exchange->tail;
 
 	if (exchange->tail_length + length > sizeof(exchange->tail)) {
@@ -299,6 +308,9 @@ add_to_tail(struct exchange *exchange, const char *bytes, size_t length)
 	}
 	memcpy(tail + exchange->tail_length, bytes, length);
 	exchange->tail_length += length;
+	if (!exchange->is_opaque && !log_path_embeds(exchange->record.path))
+		exchange->marks = answer_scan(exchange->marks,
+		    tail + exchange->tail_length - fresh, fresh);
 	if (exchange->is_framed) {
 		exchange->unscanned += length;
 		count_tokens(exchange);

@@ -66,6 +66,7 @@ struct exchange {
 	struct token_meter	 meter;
 	struct repeats		 repeats;
 	struct activity		 activity;
+	unsigned int		 marks;		/* see protocol/answer.h */
 	struct buf		 error;
 	/* The last "unscanned" bytes are a line that is still incomplete. */
 	char			 tail[2 * EXCHANGE_TAIL_BYTES];

@@ -5,6 +5,7 @@
 #include "errors/error_echo.h"
 #include "lib/error_words.h"
 #include "lib/secret.h"
+#include "protocol/answer.h"
 #include "protocol/outcome.h"
 #include "protocol/redact.h"
 #include "serverlog/log_path.h"
@@ -69,6 +70,9 @@ result_describe_running(struct request_report *record,
 	record->ended_ns = MAX(exchange->shared->now_ns, record->advanced_ns);
 	record->prompt_tokens = known(exchange->demand.prompt);
 	record->output_tokens = known(exchange->repeats.tokens);
+	/* A server reports its counts only at the end. */
+	record->is_estimated = record->prompt_tokens > 0 ||
+	    record->output_tokens > 0;
 	measure_times(record, exchange);
 	hide_misplaced_key(record, "");
 }
@@ -93,6 +97,26 @@ count_usage(struct request_report *record, const struct exchange *exchange)
 		record->speed = token_speed(record->output_tokens,
 		    record->generation_ms);
 	}
+}
+
+static void
+describe_answer(struct request_report *record, unsigned int marks)
+{
+	bool has_items = str_has_suffix(record->path, "/responses");
+
+	/* Some servers call a response of that API completed at any limit. */
+	if ((marks & ANSWER_LIMITED) != 0 || (has_items &&
+	    !record->is_estimated && record->asked_tokens > 0 &&
+	    record->output_tokens >= record->asked_tokens))
+		record->finish = REPORT_FINISH_LIMIT;
+	else if ((marks & ANSWER_CALL) != 0)
+		record->finish = REPORT_FINISH_TOOL;
+	else if ((marks & ANSWER_STOPPED) != 0)
+		record->finish = REPORT_FINISH_STOP;
+	/* A response without a finish reason, such as a ranking, is no text. */
+	record->is_empty = (has_items ||
+	    record->finish != REPORT_FINISH_UNKNOWN) && (marks & (ANSWER_CALL |
+	    (has_items ? ANSWER_OUTPUT_TEXT : ANSWER_TEXT))) == 0;
 }
 
 /* Write the server's message as one line, or "" if the response has none. */
@@ -258,6 +282,8 @@ result_describe_ended(struct request_report *record,
 	if (exchange->response_bytes > 0 && !exchange->has_gap &&
 	    (ending != EXCHANGE_LOST || record->is_complete))
 		count_usage(record, exchange);
+	if (record->is_complete && !exchange->has_gap)
+		describe_answer(record, exchange->marks);
 	/* The size of the prompt shows whether the server had enough time. */
 	if (exchange->response_bytes == 0 &&
 	    record->result == REPORT_CANCELLED) {

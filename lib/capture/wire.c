@@ -13,10 +13,11 @@
 #define NUMBERS(NUMBER)							\
 	NUMBER(duration_ms) NUMBER(load_ms) NUMBER(prompt_ms)		\
 	NUMBER(generation_ms) NUMBER(first_token_ms) NUMBER(prompt_tokens) \
-	NUMBER(cached_tokens) NUMBER(output_tokens) NUMBER(speed)
+	NUMBER(cached_tokens) NUMBER(output_tokens) NUMBER(speed)	\
+	NUMBER(asked_tokens) NUMBER(asked_context)
 #define FLAGS(FLAG)							\
 	FLAG(has_server_error) FLAG(is_complete) FLAG(is_streamed)	\
-	FLAG(is_estimated) FLAG(is_wrong_path)
+	FLAG(is_estimated) FLAG(is_wrong_path) FLAG(has_tools) FLAG(is_empty)
 
 const char *
 capture_wire_find_path(const char *path)
@@ -55,7 +56,7 @@ capture_wire_pack_entry(const struct capture_entry *entry)
 {
 	const struct request_report *record = &entry->record;
 	json_t *object = json_pack("{s:I, s:b, s:i, s:i, s:I, s:I, s:I, s:o, "
-	    "s:s, s:o, s:s, s:s, s:o}",
+	    "s:s, s:o, s:s, s:s, s:o, s:i}",
 	    "id", (json_int_t)record->id, "running", entry->is_running,
 	    "result", (int)record->result, "status", record->status,
 	    "started_ns", (json_int_t)record->started_ns,
@@ -65,7 +66,8 @@ capture_wire_pack_entry(const struct capture_entry *entry)
 	    "client", record->client, "model", json_string_lossy(record->model),
 	    "program", record->program,
 	    "error", record->error != NULL ? record->error->name : "",
-	    "quotation", json_string_lossy(record->quotation));
+	    "quotation", json_string_lossy(record->quotation),
+	    "finish", (int)record->finish);
 
 	/* JSON has no NaN, so such a member is not set. */
 #define NUMBER(name)							\
@@ -177,5 +179,11 @@ capture_wire_read_entry(struct capture_entry *entry, const json_t *object,
 	FLAGS(FLAG)
 #undef FLAG
 #undef NUMBER
+	/* These are 0, not NaN, if the client has asked for nothing. */
+	record->asked_tokens = fmax(record->asked_tokens, 0);
+	record->asked_context = fmax(record->asked_context, 0);
+	if (get_number(object, "finish") < REPORT_FINISHES)
+		record->finish = (enum report_finish)get_number(object,
+		    "finish");
 	return record->id > 0 && record->started_ns > 0;
 }

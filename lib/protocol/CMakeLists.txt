@@ -1,6 +1,6 @@
 # Parsers and formats for requests and responses.  No I/O.
-add_library(drover-protocol STATIC activity.c json_output.c fingerprint.c
-	context_growth.c heartbeat.c
+add_library(drover-protocol STATIC activity.c answer.c json_output.c
+	fingerprint.c context_growth.c heartbeat.c
 	json_index.c json_syntax.c load_error.c multipart.c num_ctx.c outcome.c
 	prompt_outline.c request_fields.c resume.c resume_probe.c
 	resume_request.c

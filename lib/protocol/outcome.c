@@ -136,6 +136,11 @@ outcome_reached_limit(const char *bytes, size_t length)
 	    ":\"length\"") != NULL ||
 	    member_find(bytes, end, "\"stop_reason\"",
 	    ":\"max_tokens\"") != NULL ||
+	    member_find(bytes, end, "\"stop_reason\"",
+	    ":\"model_context_window_exceeded\"") != NULL ||
+	    member_find(bytes, end, "\"stop_type\"", ":\"limit\"") != NULL ||
+	    member_find(bytes, end, "\"reason\"",
+	    ":\"max_output_tokens\"") != NULL ||
 	    has_finish_reason(bytes, length, FINISH_LENGTH);
 }
 

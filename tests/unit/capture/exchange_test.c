@@ -350,7 +350,162 @@ a_large_body_keeps_its_model(void)
 	CU_ASSERT_STRING_EQUAL(tap.ended->model, "tiny");
 }
 
+static void
+options_are_known_from_the_start(void)
+{
+	static const struct {
+		const char	*path, *members;
+		double		 tokens, context;
+		bool		 has_tools;
+	} cases[] = {
+		{ "/api/chat", "\"options\":{\"num_predict\":7,\"num_ctx\":"
+		    "8192},\"tools\":[{}]", 7, 8192, true },
+		{ "/api/generate", "\"options\":{\"num_predict\":-1,"
+		    "\"num_ctx\":\"x\"},\"tools\":[]", 0, 0, false },
+		{ "/v1/chat/completions", "\"max_completion_tokens\":8,"
+		    "\"options\":{\"num_ctx\":8192}", 8, 0, false },
+		{ "/v1/messages", "\"max_tokens\":9,\"tools\":[{}]", 9, 0,
+		    true },
+		{ "/v1/responses", "\"max_output_tokens\":10", 10, 0, false },
+		{ "/completion", "\"n_predict\":11", 11, 0, false },
+	};
+	const struct request_report *const both[] = { tap.running, tap.ended };
+	char body[256];
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		str_setf(body, sizeof(body), "{\"model\":\"tiny\",\"prompt\":"
+		    "\"Hello there\",%s}", cases[i].members);
+		start(cases[i].path, body);
+		tap_wait(&tap, 1000);
+		CU_ASSERT_EQUAL_FATAL(tap.running_count, 1);
+		CU_ASSERT(tap.running->prompt_tokens > 0);
+		CU_ASSERT(tap.running->is_estimated);
+		CU_ASSERT_FALSE(tap.running->is_empty);
+		respond(500, TAP_JSON, ERROR(CRASH));
+		for (size_t j = 0; j < ARRAY_SIZE(both); j++) {
+			CU_ASSERT_EQUAL(both[j]->asked_tokens, cases[i].tokens);
+			CU_ASSERT_EQUAL(both[j]->asked_context,
+			    cases[i].context);
+			CU_ASSERT_EQUAL(both[j]->has_tools, cases[i].has_tools);
+			CU_ASSERT_EQUAL(both[j]->finish, REPORT_FINISH_UNKNOWN);
+		}
+	}
+}
+
+/* In these responses, an apostrophe stands for a quotation mark. */
+#define CHAT(message, reason)	"{'message':{'role':'assistant'," message \
+				"},'done':true,'done_reason':'" reason "'}"
+#define CHOICE(message, reason)	"{'choices':[{'message':{" message "},"	\
+				"'finish_reason':'" reason "'}]}"
+#define BLOCK(block, reason)	"{'type':'message','content':[{" block	\
+				"}],'stop_reason':'" reason "'}"
+#define ITEM(item, rest)	"{'output':[{'type':'reasoning','summary':" \
+				"[{'type':'summary_text','text':'Hm'}]},{" \
+				item "}],'usage':{'input_tokens':4," rest "}"
+#define OUTPUT(text)		"'type':'message','content':[{'type':"	\
+				"'output_text','text':'" text "'}]"
+#define ANSWER(path, text, FINISH, is_empty)				\
+	{ path, text, REPORT_FINISH_##FINISH, is_empty }
+
+static const struct answer_case {
+	const char		*path, *text;
+	enum report_finish	 finish;
+	bool			 is_empty;
+} answers[] = {
+	ANSWER("/api/chat", CHAT("'content':'ottermeadow'", "stop"), STOP,
+	    false),
+	ANSWER("/api/chat", CHAT("'content':'','thinking':'Hm'", "length"),
+	    LIMIT, true),
+	ANSWER("/api/chat", CHAT("'content':'','tool_calls':[{}]", "stop"),
+	    TOOL, false),
+	ANSWER("/api/chat", CHAT("'content':'\\'done_reason\\':\\'length\\''",
+	    "stop"), STOP, false),
+	ANSWER("/api/generate", "{'response':'','done_reason':'stop'}", STOP,
+	    true),
+	ANSWER("/v1/chat/completions", CHOICE("'content': 'a','tool_calls':[]",
+	    "stop"), STOP, false),
+	ANSWER("/v1/chat/completions", CHOICE("'content':null,"
+	    "'reasoning_content':'Hm'", "length"), LIMIT, true),
+	ANSWER("/v1/chat/completions", CHOICE("'tool_calls':[{}]",
+	    "tool_calls"), TOOL, false),
+	ANSWER("/v1/chat/completions", CHOICE("'tool_calls':[{}]", "length"),
+	    LIMIT, false),
+	ANSWER("/v1/chat/completions", CHOICE("'content':'a'",
+	    "content_filter"), UNKNOWN, false),
+	ANSWER("/v1/messages", BLOCK("'type':'text','text':'a'", "end_turn"),
+	    STOP, false),
+	ANSWER("/v1/messages", BLOCK("'type':'thinking','thinking':'Hm'",
+	    "max_tokens"), LIMIT, true),
+	ANSWER("/v1/messages", BLOCK("'type':'tool_use'", "tool_use"), TOOL,
+	    false),
+	ANSWER("/v1/responses", ITEM(OUTPUT("a"), "'output_tokens':2}"),
+	    UNKNOWN, false),
+	ANSWER("/v1/responses", ITEM(OUTPUT(""), "'output_tokens':5}"), LIMIT,
+	    true),
+	ANSWER("/v1/responses", ITEM(OUTPUT("a"), "'output_tokens':2},"
+	    "'incomplete_details':{'reason':'max_output_tokens'}"), LIMIT,
+	    false),
+	ANSWER("/v1/responses", ITEM("'type':'function_call','call_id':'c'",
+	    "'output_tokens':2}"), TOOL, false),
+	ANSWER("/completion", "{'content':'a','stop_type':'limit'}", LIMIT,
+	    false),
+	ANSWER("/completion", "{'content':'','stop_type':'eos'}", STOP, true),
+	ANSWER("/api/embed", "{'embeddings':[[0.5]]}", UNKNOWN, false),
+	ANSWER("/v1/rerank", "{'results':[]}", UNKNOWN, false),
+};
+
+/* The padding moves the answer out of the tail, as Ollama's "context" does. */
+static void
+check_answer(const struct answer_case *answer, size_t piece)
+{
+	char text[6000], part[sizeof(text)];
+	size_t length = strlen(answer->text);
+
+	memset(text, ' ', sizeof(text));
+	for (size_t i = 0; i < length; i++)
+		text[i] = answer->text[i] == '\'' ? '"' : answer->text[i];
+	text[sizeof(text) - 1] = '\0';
+	start(answer->path, "{\"model\":\"tiny\",\"prompt\":\"x\","
+	    "\"max_output_tokens\":5}");
+	tap_send(&peer, TAP_SERVER, TAP_STREAM(TAP_JSON));
+	for (size_t at = 0; at < sizeof(text) - 1; at += piece) {
+		str_clip(part, piece + 1, text + at);
+		stream(part);
+	}
+	stream("");
+	expect(REPORT_SERVED, 200);
+	CU_ASSERT_EQUAL(tap.ended->finish, answer->finish);
+	CU_ASSERT_EQUAL(tap.ended->is_empty, answer->is_empty);
+	expect_absent("ottermeadow");
+}
+
+static void
+every_api_shows_how_its_answer_ends(void)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(answers); i++) {
+		check_answer(&answers[i], 1);
+		check_answer(&answers[i], 500);
+	}
+	start_stream();
+	stream(TAP_DONE);
+	stream("");
+	CU_ASSERT_EQUAL(tap.ended->finish, REPORT_FINISH_STOP);
+	CU_ASSERT_FALSE(tap.ended->is_empty);
+
+	/* An answer that was cut off may have been about to start. */
+	start("/v1/chat/completions", TAP_CHAT);
+	tap_send(&peer, TAP_SERVER, TAP_EVENTS);
+	stream(STOP);
+	tap_signal(&peer, TAP_CLIENT, TH_RST);
+	CU_ASSERT_EQUAL(tap.ended->finish, REPORT_FINISH_UNKNOWN);
+	CU_ASSERT_FALSE(tap.ended->is_empty);
+}
+
 static const struct suite_test tests[] = {
+	{ "options are known from the start",
+	    options_are_known_from_the_start },
+	{ "every API shows how its answer ends",
+	    every_api_shows_how_its_answer_ends },
 	{ "a stream is listed and measured", a_stream_is_listed_and_measured },
 	{ "a stream without usage is estimated",
 	    a_stream_without_usage_is_estimated },
