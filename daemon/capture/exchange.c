@@ -106,6 +106,8 @@ choose_role(struct exchange *exchange)
 		exchange->role = EXCHANGE_INFERENCE;
 		exchange->is_native = known->is_native;
 		exchange->is_opaque = known->is_opaque;
+		exchange->has_conversation =
+		    get_header(exchange, "x-conversation-id")[0] != '\0';
 		record->path = known->path;
 	}
 }
@@ -240,21 +242,21 @@ exchange_end_body(struct exchange *exchange)
 		    &exchange->body);
 }
 
-static bool
-has_encoding(const struct http_response_head *head)
+/* Return what follows the start of a header's line, or "". */
+static const char *
+find_header(const struct http_response_head *head, const char *name)
 {
-	static const char name[] = "content-encoding: ";
 	const char *line = head->lines, *end;
 	size_t left = head->lines_bytes;
 
 	while (left > 0 && (end = memchr(line, '\n', left)) != NULL) {
-		if (end - line >= (ptrdiff_t)sizeof(name) &&
+		if (end - line > (ptrdiff_t)strlen(name) &&
 		    strncasecmp(line, name, strlen(name)) == 0)
-			return is_encoding(line + strlen(name));
+			return line + strlen(name);
 		left -= (size_t)(end + 1 - line);
 		line = end + 1;
 	}
-	return false;
+	return "";
 }
 
 void
@@ -268,7 +270,10 @@ exchange_begin_response(struct exchange *exchange,
 	exchange->record.status = MIN(head->status, 599);
 	exchange->is_framed = strstr(head->type, "event-stream") != NULL ||
 	    strstr(head->type, "ndjson") != NULL;
-	exchange->is_encoded = has_encoding(head);
+	exchange->is_encoded = is_encoding(find_header(head,
+	    "content-encoding: "));
+	shared->is_llama |= str_has_prefix(find_header(head, "server: "),
+	    "llama.cpp");
 	if (head->status != 200 || exchange->role != EXCHANGE_INFERENCE)
 		return;
 	exchange->record.is_streamed = exchange->is_framed;

@@ -23,6 +23,8 @@ struct capture_shared {
 	struct capture_budget	budget;
 	int64_t			now_ns;		/* the latest packet's time */
 	int64_t			last_id;
+	/* A response has shown that the server is llama-server. */
+	bool			is_llama;
 };
 
 enum exchange_ending {
@@ -56,6 +58,8 @@ struct exchange {
 	bool			 is_native;	/* the API is Ollama's own */
 	bool			 is_opaque;	/* its responses vary */
 	bool			 only_loads;
+	/* llama-server continues such a stream without its client. */
+	bool			 has_conversation;
 	bool			 is_listing;	/* of the models */
 	/* These are the reasons for which the parsers can reject a body. */
 	bool			 is_malformed, is_compressed;

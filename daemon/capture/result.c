@@ -241,6 +241,22 @@ judge(const struct exchange *exchange, enum exchange_ending ending,
 	    REPORT_UNKNOWN;
 }
 
+/*
+ * A client can resume such a stream, or stop it, on another connection.  A stop
+ * ends the response in good order, but without its last line.
+ */
+static bool
+may_end_elsewhere(const struct exchange *exchange, enum report_outcome result,
+    enum exchange_ending ending, const char *message)
+{
+	if (!exchange->has_conversation || !exchange->shared->is_llama ||
+	    !exchange->record.is_streamed || !exchange->is_uploaded ||
+	    exchange->record.status >= 400)
+		return false;
+	return result == REPORT_CANCELLED || (result == REPORT_FAILED &&
+	    ending == EXCHANGE_COMPLETE && message[0] == '\0');
+}
+
 /* Servers have one status for both, but name a model that they lack. */
 static bool
 is_wrong_path(const struct exchange *exchange, const char *message)
@@ -275,6 +291,13 @@ result_describe_ended(struct request_report *record,
 	if (record->status / 100 == 3)
 		return false;
 	record->result = judge(exchange, ending, message);
+	if (may_end_elsewhere(exchange, record->result, ending, message)) {
+		record->result = REPORT_UNKNOWN;
+		record->may_be_cut = true;
+		record->duration_ms = (double)(record->ended_ns -
+		    record->started_ns) / NS_PER_MS;
+		return true;
+	}
 	if (exchange->only_loads && !report_is_error(record))
 		return false;
 	record->is_complete = record->result == REPORT_SERVED;

@@ -17,7 +17,8 @@
 	NUMBER(asked_tokens) NUMBER(asked_context)
 #define FLAGS(FLAG)							\
 	FLAG(has_server_error) FLAG(is_complete) FLAG(is_streamed)	\
-	FLAG(is_estimated) FLAG(is_wrong_path) FLAG(has_tools) FLAG(is_empty)
+	FLAG(is_estimated) FLAG(is_wrong_path) FLAG(has_tools) FLAG(is_empty) \
+	FLAG(may_be_cut)
 
 const char *
 capture_wire_find_path(const char *path)
@@ -185,5 +186,8 @@ capture_wire_read_entry(struct capture_entry *entry, const json_t *object,
 	if (get_number(object, "finish") < REPORT_FINISHES)
 		record->finish = (enum report_finish)get_number(object,
 		    "finish");
+	if (record->result == REPORT_UNKNOWN && record->may_be_cut)
+		record->reason = "the client may have resumed or stopped the "
+		    "stream on another connection";
 	return record->id > 0 && record->started_ns > 0;
 }

@@ -51,7 +51,7 @@ log_path_find(const char *target)
 		"/v1/chat/completions", "/api/embed", "/api/embeddings",
 		"/v1/audio/transcriptions", "/v1/completions", "/v1/embeddings",
 		"/v1/messages", "/v1/responses", "/v1/responses/compact",
-		LOG_PATH_PULL };
+		"/v1/systemone", LOG_PATH_PULL };
 
 	return log_path_search(paths, ARRAY_SIZE(paths), target);
 }

@@ -77,5 +77,22 @@ diff "$work/routed.log" "$work/captured.log" || fail 'the records differ'
 jq -e "length == $sent and (map(select(.tokens > 0)) | length) == 9 and
     (map(select(.error)) | length) == 2" "$work/captured.log" ||
     fail 'the records do not cover what was sent'
+
+has_one_more_record() {
+	has_all_records && records true >"$work/captured.log" &&
+	    jq -e "length > $sent" "$work/captured.log"
+}
+
+# The client leaves a resumable stream, and then receives all of it.
+curl -sSN -H 'X-Conversation-Id: quinceharbour' "$llama/v1/chat/completions" \
+    --json "{$chat, \"max_tokens\": 1500, \"ignore_eos\": true, $usage}" \
+    2>/dev/null | head -n 1 >"$work/response.log" || true
+status=$(curl -sSN -m 120 -o "$work/response.log" -w '%{http_code}' \
+    "$llama/v1/stream?conv_id=quinceharbour")
+await 'the record of the stream' has_one_more_record
+# Older builds cannot resume.
+[ "$status" = 404 ] || grep -qF '[DONE]' "$work/response.log"
+jq -e "length == $sent + 1 and last.state == \"unknown\"" \
+    "$work/captured.log" || fail 'the resumable stream has a wrong record'
 no_match -rl quinceharbour "$work/state" "$work/run" "$work/requests.log" \
     "$work/droverd.log" "$work/capture.log" || fail 'a prompt was stored'

@@ -501,7 +501,101 @@ every_api_shows_how_its_answer_ends(void)
 	CU_ASSERT_FALSE(tap.ended->is_empty);
 }
 
+static void
+a_decision_is_inference(void)
+{
+	start("/v1/systemone", "{\"model\":\"tiny\",\"state\":\"x\"}");
+	tap_wait(&tap, 1000);
+	CU_ASSERT_EQUAL(tap.running_count, 1);
+	respond(200, TAP_JSON, "{\"answers\":{\"a\":{\"choice\":\"ottermeadow\""
+	    "}},\"usage\":{\"input_tokens\":42,\"output_tokens\":0}}");
+	expect(REPORT_SERVED, 200);
+	CU_ASSERT_STRING_EQUAL(tap.ended->path, "/v1/systemone");
+	CU_ASSERT_EQUAL(tap.ended->prompt_tokens, 42);
+	CU_ASSERT_FALSE(tap.ended->is_estimated || tap.ended->is_empty);
+	expect_absent("ottermeadow");
+}
+
+#define CONVERSATION	"X-Conversation-Id: wombatlantern\r\n"
+
+/* The response to another request has named the server. */
+static void
+start_conversation(const char *server, const char *headers, bool streams)
+{
+	char head[128];
+
+	start("/tokenize", "{}");
+	str_setf(head, sizeof(head), "HTTP/1.1 200 OK\r\nServer: %s\r\n"
+	    "Content-Length: 0\r\n\r\n", server);
+	tap_send(&peer, TAP_SERVER, head);
+	tap_send(&peer, TAP_CLIENT, tap_request("/v1/chat/completions", headers,
+	    streams ? "{\"prompt\":\"x\",\"stream\":true}" : TAP_CHAT));
+	if (!streams)
+		return;
+	tap_send(&peer, TAP_SERVER, TAP_EVENTS);
+	stream(DELTA("a"));
+}
+
+static void
+a_resumable_stream_may_outlive_its_connection(void)
+{
+	start_conversation("llama.cpp", CONVERSATION, true);
+	tap_signal(&peer, TAP_CLIENT, TH_RST);
+	peer = tap_connect(&tap, 40001);
+	tap_send(&peer, TAP_CLIENT, "GET /v1/stream?conv_id=wombatlantern&"
+	    "from=0 HTTP/1.1\r\nHost: a\r\n\r\n");
+	tap_send(&peer, TAP_SERVER, TAP_EVENTS);
+	tap_wait(&tap, 1000);
+	CU_ASSERT_EQUAL(tap.running_count, 0);
+	stream(DELTA("a") DELTA("b") STOP "data: [DONE]\n\n");
+	stream("");
+	expect(REPORT_UNKNOWN, 200);
+	CU_ASSERT(isnan(tap.ended->output_tokens));
+	CU_ASSERT_PTR_NOT_NULL(tap.ended->reason);
+	expect_absent("wombatlantern");
+
+	/* This is the effect of "DELETE /v1/stream". */
+	start_conversation("llama.cpp", CONVERSATION, true);
+	stream("");
+	expect(REPORT_UNKNOWN, 200);
+}
+
+static void
+other_endings_of_conversations_are_known(void)
+{
+	start_conversation("llama.cpp", CONVERSATION, true);
+	stream(STOP "data: [DONE]\n\n");
+	tap_signal(&peer, TAP_CLIENT, TH_RST);
+	expect(REPORT_SERVED, 200);
+
+	start_conversation("llama.cpp", CONVERSATION, true);
+	stream("data: " ERROR(CRASH) "\n\n");
+	stream("");
+	expect(REPORT_FAILED, 200);
+
+	start_conversation("llama.cpp", CONVERSATION, true);
+	tap_signal(&peer, TAP_SERVER, TH_FIN);
+	expect(REPORT_FAILED, 200);
+
+	start_conversation("llama.cpp", CONVERSATION, false);
+	tap_signal(&peer, TAP_CLIENT, TH_RST);
+	expect(REPORT_CANCELLED, 0);
+
+	start_conversation("llama.cpp", "", true);
+	tap_signal(&peer, TAP_CLIENT, TH_RST);
+	expect(REPORT_CANCELLED, 200);
+
+	start_conversation("uvicorn", CONVERSATION, true);
+	tap_signal(&peer, TAP_CLIENT, TH_RST);
+	expect(REPORT_CANCELLED, 200);
+}
+
 static const struct suite_test tests[] = {
+	{ "a decision is inference", a_decision_is_inference },
+	{ "a resumable stream may outlive its connection",
+	    a_resumable_stream_may_outlive_its_connection },
+	{ "other endings of conversations are known",
+	    other_endings_of_conversations_are_known },
 	{ "options are known from the start",
 	    options_are_known_from_the_start },
 	{ "every API shows how its answer ends",
