@@ -14,11 +14,28 @@ run_ollama() {
 	await_within 120 Ollama on n1 curl -sf 127.0.0.1:11434/api/version
 }
 
-# install_on_terminal ANSWER
+has_asked() {
+	grep -qF 'Turn capture on? [Y/n]' "$work/install.log"
+}
+
+# type_keys EARLY [ANSWER]: type before the question, and then in reply to it.
+type_keys() {
+	printf '%b' "$1"
+	[ $# -eq 2 ] || return 0
+	await_within 120 'the question' has_asked >&2
+	printf '%b' "$2"
+}
+
+# install_on_terminal EARLY [ANSWER]
 install_on_terminal() {
-	on n1 script -qec /srv/share/drover/install /dev/null <<<"$1" \
+	: >"$work/install.log"
+	type_keys "$@" | on n1 script -qec /srv/share/drover/install /dev/null \
 	    >"$work/install.log" 2>&1
 	await droverd on n1 droverctl nodes
+}
+
+uninstall() {
+	on n1 /opt/drover/uninstall >"$work/uninstall.log"
 }
 
 is_off() {
@@ -69,18 +86,26 @@ put n1 /srv/Modelfile 'FROM /srv/real/tiny.gguf' 'PARAMETER num_thread 1'
 on n1 /srv/real/ollama/bin/ollama create tiny -f /srv/Modelfile \
     >"$work/create.log" 2>&1
 
-# The default answer is no, and an upgrade does not ask.
-install_on_terminal ''
-grep -qF 'Turn capture on? [y/N]' "$work/install.log"
-is_off || fail 'capture is on by default'
-install_on_terminal y
-no_match -F '[y/N]' "$work/install.log"
+install_drover n1 <<<y
+is_off || fail 'a script has turned capture on'
+uninstall
+install_on_terminal '' '\004'
+is_off || fail 'the end of input has turned capture on'
+uninstall
+install_on_terminal '\004'
+is_off || fail 'an early end of input has turned capture on'
+uninstall
+install_on_terminal '\n\n' 'n\n'
+is_off || fail 'an early Enter has turned capture on'
+install_on_terminal 'y\n'
+! has_asked || fail 'an upgrade asks about capture'
 is_off || fail 'an upgrade has turned capture on'
 refuses 77 runuser -u drover droverctl capture on
 is_off || fail 'the user drover has turned capture on'
 
-on n1 /opt/drover/uninstall >"$work/uninstall.log"
-install_on_terminal y
+# The default answer is yes.
+uninstall
+install_on_terminal '' '\n'
 await_within 120 'a reader' is_read
 check_request outside
 check_request inside docker exec ollama
@@ -109,7 +134,7 @@ await 'a reader after --capture' is_read
 on n1 systemctl restart droverd
 await 'a reader after a restart' is_read "$reader"
 
-on n1 /opt/drover/uninstall >"$work/uninstall.log"
+uninstall
 on n1 test ! -e /etc/drover/capture -a ! -e /run/drover-capture.sock
 refuses 1 pgrep -x drover-capture
 no_match -ra 'private-[pk]' "$work/n1/root/var/lib/drover"
