@@ -369,7 +369,9 @@ find_container(const struct process_table *table,
     const struct process_stat *owner, const struct forwarder *forwarder,
     bool descendants_only)
 {
-	uint64_t checked[NAMESPACES_MAX] = { 0, netns_of_process(owner->pid) };
+	/* The main thread of rootlessport can be in the container too. */
+	uint64_t checked[NAMESPACES_MAX] = { 0, netns_of_process(
+	    forwarder->port == 0 ? getpid() : owner->pid) };
 	const struct process_stat *process;
 	size_t i, count = 2;
 	int found = 0;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "collect/locate.h"
+#include "config/backend_kind.h"
 #include "http/http_url.h"
 #include "lib/str.h"
 #include "net/dial.h"
@@ -63,6 +64,25 @@ keep_lowest_port(void *context, const struct socket_seen *seen)
 		target->port = seen->local.port;
 }
 
+/*
+ * A forwarder such as rootlessport does not name the container's port, so the
+ * container must have only one server, of any kind.
+ */
+static int
+locate_only_server(const struct process_table *table, struct locate_query query)
+{
+	int found = 0, pid;
+
+	for (unsigned int kind = 1; kind < BACKEND_KINDS; kind++) {
+		query.kind = (enum drover_backend_kind)kind;
+		pid = locate_server(table, &query);
+		if (pid != 0 && found != 0 && pid != found)
+			return 0;
+		found = pid != 0 ? pid : found;
+	}
+	return found;
+}
+
 /* Find the server that holds a listener, or to which its holder forwards. */
 static bool
 follow_listener(struct capture_target *target,
@@ -74,12 +94,12 @@ follow_listener(struct capture_target *target,
 	int pid = locate_server(table, &query);
 	struct forwarder forwarder;
 
-	if (pid == 0)
-		return false;
 	if (!forwarder_read(&forwarder, query.holder, query.port))
 		return select_server(target, pid, query.port);
 	if (forwarder.port != 0)
 		return select_server(target, pid, forwarder.port);
+	if (pid == 0 && (pid = locate_only_server(table, query)) == 0)
+		return false;
 	/* A server's other ports, such as those of vLLM, are ephemeral. */
 	target->pid = pid;
 	target->port = 0;

@@ -230,6 +230,29 @@ END
 read_port http://10.88.1.1:9090 8080
 send host 10.88.1.1 9090 published
 saw published
+
+# Podman's rootlessport names no destination, but has a child in the container.
+# Its own main thread can be in either namespace.
+port=9091
+for side in host box; do
+	port=$((port + 1))
+	start "rootless-$side" sh -c "setpriv --pdeathsig KILL ${enter[box]} \
+	    sh -c 'echo entered; exec sleep infinity' &
+	    exec python3 $peer hold $port ${enter[$side]} \
+	    bash -c 'exec -a rootlessport sleep infinity'"
+	await 'the forwarder' grep -qz ^rootlessport "/proc/$last/cmdline"
+	await 'its child' grep -qx entered "$work/rootless-$side.log"
+	read_port "http://127.0.0.1:$port" 8080
+	send box 127.0.0.1 8080 "rootless-$side"
+	saw "rootless-$side"
+done
+# The port may now lead to either server.
+ln -s "$peer" "$work/vllm"
+serve second box "$work/vllm" '*' 8000
+kill "$core"
+refused "http://127.0.0.1:$port" 'no known model server'
+
+read_port http://10.88.2.2:8080 8080
 kill "$boxed"
 await 'the end of capture with its server' received '^closed'
 await 'its processes to exit' has_no_reader
