@@ -68,6 +68,8 @@ void	pager_notify(struct pager *pager, const char *command,
 /* A batch can restart 256 servers, and each plan needs two records. */
 #define HEALER_HEARD_MAX	256
 #define HEALER_STARTS_MAX	RULES_FAULTS_MAX
+/* The plans of a rollout whose direct requests are counted at once. */
+#define HEALER_ROLLOUTS_MAX	256
 /* Maximum number of plans verified at once.  Further plans wait for a slot. */
 #define HEALER_VERIFY_MAX	256
 /* Number of observe-only faults remembered, so that each is logged once. */
@@ -117,6 +119,14 @@ struct healer_calls {
 	void	*context;
 };
 
+/* The results of a backend's direct requests; see regression.h. */
+struct direct_results {
+	int64_t	plan;
+	int64_t	served, failed;
+	/* The ends of the last ones that were counted, by the node's clock. */
+	int64_t	served_ns, failed_ns;
+};
+
 struct local_faults;
 
 struct healer {
@@ -159,6 +169,8 @@ struct healer {
 	struct healer_try	 put_off[HEALER_STARTS_MAX];
 	/* When a waiting plan was last reviewed, and last found outdated. */
 	struct healer_try	 reviews[HEALER_STARTS_MAX];
+	/* For the plans of a rollout, at their IDs modulo the size. */
+	struct direct_results	 direct[HEALER_ROLLOUTS_MAX];
 	/* The newest plan whose wait for earlier drains has been logged. */
 	int64_t			 drain_wait_logged;
 	/* The strategy statistics as of the last learning round. */

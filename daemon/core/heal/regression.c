@@ -25,7 +25,7 @@
 
 enum proof {
 	PROOF_NONE,
-	/* It may come from the server's log alone. */
+	/* It may come from direct requests or a log alone. */
 	PROOF_LOGGED,
 	/* It comes from polls, routed requests or canaries. */
 	PROOF_CONFIRMED
@@ -311,17 +311,22 @@ get_complete_since_ns(const struct healer *healer, const char *node)
 	return count < ROUTER_REQUESTS_MAX ? 0 : oldest_ns;
 }
 
-/* Count the listed requests, direct or routed, that began in the period. */
-static struct scores
-count_listed(const struct change *change, bool direct, int64_t period_ms)
+/*
+ * Add the listed requests, direct or routed, that began in the period and are
+ * not in the sum yet.  An unknown result is neither a success nor a failure.
+ */
+static void
+add_listed(struct direct_results *sum, const struct change *change, bool direct,
+    int64_t period_ms)
 {
+	const struct direct_results old = *sum;
 	const struct healer *healer = change->healer;
 	int64_t start_ns = get_start_ns(change->backend, period_ms), since_ns;
 	const struct drover_request_row *request;
-	struct scores results = { .served = 0 };
+	int64_t end_ns;
 
 	if (healer->requests == NULL)
-		return results;
+		return;
 	since_ns = direct ? get_complete_since_ns(healer,
 	    change->backend->row->node) : 0;
 	TABLE_IMAGE_EACH(request, healer->requests) {
@@ -332,14 +337,33 @@ count_listed(const struct change *change, bool direct, int64_t period_ms)
 		    request_is_routine(request) ||
 		    was_failing(change, request->model))
 			continue;
-		if (request->state == DROVER_REQUEST_STATE_FAILED)
-			results.failed++;
-		if (request->state == DROVER_REQUEST_STATE_DONE) {
-			results.served += request->status < 400;
-			results.failed += request->status >= 500;
+		end_ns = request_end_ns(request);
+		if (request->state == DROVER_REQUEST_STATE_FAILED ||
+		    (request->state == DROVER_REQUEST_STATE_DONE &&
+		    request->status >= 500)) {
+			sum->failed += end_ns > old.failed_ns;
+			sum->failed_ns = MAX(sum->failed_ns, end_ns);
+		} else if (request->state == DROVER_REQUEST_STATE_DONE &&
+		    request->status < 400) {
+			sum->served += end_ns > old.served_ns;
+			sum->served_ns = MAX(sum->served_ns, end_ns);
 		}
 	}
-	return results;
+}
+
+static struct scores
+get_scores(const struct direct_results *results)
+{
+	return (struct scores){ results->served, results->failed };
+}
+
+static struct scores
+count_listed(const struct change *change, bool direct, int64_t period_ms)
+{
+	struct direct_results sum = { .plan = 0 };
+
+	add_listed(&sum, change, direct, period_ms);
+	return get_scores(&sum);
 }
 
 static int64_t
@@ -367,32 +391,41 @@ count_routed(const struct change *change, const struct row_step *check)
 }
 
 static struct all_scores
-count_outcome(const struct change *change)
+count_outcome(struct healer *healer, const struct change *change)
 {
+	struct direct_results *direct = &healer->direct[change->plan->id %
+	    HEALER_ROLLOUTS_MAX];
 	const struct row_step *check = find_step(change,
 	    OPERATION_ROLLOUT_CHECK);
-	struct scores routed, direct;
+	struct scores routed;
 
 	if (check == NULL)
 		return (struct all_scores){ .all.served = 0 };
 	routed = count_routed(change, check);
-	direct = count_listed(change, true, get_age_ms(change, check));
-	return (struct all_scores){ routed, { routed.served + direct.served,
-		routed.failed + direct.failed } };
+	if (direct->plan != change->plan->id)
+		*direct = (struct direct_results){ .plan = change->plan->id };
+	add_listed(direct, change, true, get_age_ms(change, check));
+	return (struct all_scores){ routed, { routed.served + direct->served,
+		routed.failed + direct->failed } };
 }
 
 /* Allow for the former share of failures, and two standard deviations. */
 static bool
-fails_more(const struct change *change, struct scores results)
+exceeds_share(struct scores results, double share)
 {
-	double share = (double)MIN(change->baseline.value[
-	    MEASUREMENT_FAILED_BEFORE], 1000000) / 1e6;
 	double count = (double)(results.served + results.failed);
 
 	return results.failed >= VERIFY_FAILED_WORSE &&
 	    (double)results.failed > count * (share +
 	    VERIFY_FAILED_PERCENT / 100.0) +
 	    2 * sqrt(count * share * (1 - share));
+}
+
+static bool
+fails_more(const struct change *change, struct scores results)
+{
+	return exceeds_share(results, (double)MIN(change->baseline.value[
+	    MEASUREMENT_FAILED_BEFORE], 1000000) / 1e6);
 }
 
 static void
@@ -410,6 +443,23 @@ get_failed_share(struct scores results)
 {
 	return (double)results.failed /
 	    (double)(results.served + results.failed + 1);
+}
+
+void
+regression_count_direct(struct direct_results *results,
+    const struct healer *healer, const struct service_backend *backend,
+    int64_t period_ms)
+{
+	add_listed(results, &(struct change){ .healer = healer,
+	    .backend = backend }, true, period_ms);
+}
+
+bool
+regression_compare_direct(const struct direct_results *before,
+    const struct direct_results *after)
+{
+	return exceeds_share(get_scores(after),
+	    get_failed_share(get_scores(before)));
 }
 
 /* Only the router's counters include the failures that a retry has hidden. */
@@ -517,7 +567,7 @@ regression_find(struct healer *healer, const struct cluster_state *state,
 		change = get_change(healer, state, other);
 		if (change.backend == NULL)
 			continue;
-		outcome = count_outcome(&change);
+		outcome = count_outcome(healer, &change);
 		if (weigh_change(healer, &change, &outcome, blames) !=
 		    PROOF_NONE)
 			return true;
@@ -574,7 +624,7 @@ weigh_watch(struct healer *healer, const struct change *change,
 {
 	if (outcome->all.served + outcome->all.failed == 0) {
 		str_add(healer->text, sizeof(healer->text),
-		    ", but drover has seen no client request");
+		    ", but no client request has confirmed that");
 		return PROOF_NONE;
 	}
 	describe_results(healer, change->plan, outcome->all);
@@ -599,7 +649,7 @@ regression_watch(struct healer *healer, const struct cluster_state *state,
 
 	if (change.backend == NULL)
 		return REGRESSION_PENDING;
-	outcome = count_outcome(&change);
+	outcome = count_outcome(healer, &change);
 	evidence = weigh_change(healer, &change, &outcome, blames);
 	is_over = is_healthy && !needs_more_requests(&change, outcome.all);
 	if (is_over && evidence == PROOF_NONE)

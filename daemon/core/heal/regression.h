@@ -1,11 +1,12 @@
 /*
  * Decides whether a rollout has made its backends worse for their clients.  A
  * changed backend is worse if it has a new fault, or if clearly more of its
- * requests fail than before.  Direct requests count too, but their log can be
- * forged, so without confirmation it must only stop the rollout.
+ * requests fail than before.  Direct requests count too, but their records can
+ * be forged, so without confirmation they must only stop the rollout.
  *
- * The baselines are stored with the plans and steps, so a new leader comes to
- * the same result.  Call these functions from the core's loop.
+ * The baselines are stored with the plans and steps, so a new leader loses only
+ * the direct requests that are no longer listed.  Call these functions from the
+ * core's loop.
  */
 #ifndef DROVER_CORE_REGRESSION_H
 #define DROVER_CORE_REGRESSION_H
@@ -46,5 +47,16 @@ bool	regression_find(struct healer *healer,
 enum regression_result regression_watch(struct healer *healer,
 	    const struct cluster_state *state, const struct row_plan *plan,
 	    bool is_healthy);
+
+/*
+ * Add the direct requests that have ended since the last call, if they began in
+ * the last period_ms.  A node lists only its latest ones, so call this often.
+ */
+void	regression_count_direct(struct direct_results *results,
+	    const struct healer *healer, const struct service_backend *backend,
+	    int64_t period_ms);
+/* Return true if clearly more direct requests fail than before. */
+bool	regression_compare_direct(const struct direct_results *before,
+	    const struct direct_results *after);
 
 #endif

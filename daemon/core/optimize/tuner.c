@@ -355,8 +355,14 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 	    (double)(now_ms - tuner->checked_ms) / 1000;
 
 	if (id != track->plan) {
-		if (track->plan != 0)
+		if (track->plan != 0) {
 			track->before.count = track->model_count = 0;
+			/* The failures of a trial must not excuse the next. */
+			track->direct_before = track->direct_after;
+			track->direct_before.served = 0;
+			track->direct_before.failed = 0;
+		}
+		track->direct_after = (struct direct_results){ .plan = 0 };
 		track->plan = id;
 		if (id == 0 || !knob_read(&track->tried, plan->device))
 			track->tried = (struct knob_setting){ 0 };
@@ -372,6 +378,7 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 	if (id == 0) {
 		tuner_sample_models(tuner, track, step_s);
 		measure_baseline(tuner, track, now_ms);
+		tuner_judge_direct(tuner, track, NULL);
 		track->danger = track->offer_slots > 0 &&
 		    track->before.count >= TRIAL_BEFORE_MIN ?
 		    tuner_find_danger(tuner, track) : NULL;
@@ -380,6 +387,7 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 		tuner_sample_models(tuner, track, step_s);
 		measure_trial(tuner, track, plan, now_ms);
 		tuner_judge_models(track);
+		tuner_judge_direct(tuner, track, plan);
 	}
 }
 

@@ -2,11 +2,13 @@
  * A setting of a server affects all of its models, while the gain of a trial is
  * measured for only one.  This file checks that none of them is harmed.
  */
+#include <inttypes.h>
 #include <math.h>
 #include <string.h>
 
 #include <drover/rows.h>
 
+#include "core/heal/regression.h"
 #include "core/optimize/tuner_parts.h"
 #include "lib/str.h"
 #include "replica/model_name.h"
@@ -18,6 +20,8 @@
 /* These models have no peers to cancel noise, so allow a wide margin. */
 #define SPEED_KEPT	0.8
 #define GPU_SHARE_KEPT	0.95
+/* A direct request that began longer ago is not added to a baseline. */
+#define DIRECT_AGE_MS	3600000
 
 double
 tuner_get_gpu_share(const struct tuner *tuner,
@@ -168,6 +172,31 @@ tuner_judge_models(struct tuner_track *track)
 		    CLIP(track->models[i].name, 95), harm);
 		return;
 	}
+}
+
+/*
+ * Direct requests can be forged, so they neither end a trial early nor count
+ * towards its gain.  Without a gain, the trial's plan restores the old value.
+ */
+void
+tuner_judge_direct(const struct tuner *tuner, struct tuner_track *track,
+    const struct row_plan *plan)
+{
+	const struct service_backend *backend = service_backend(
+	    healer_get_service(tuner->healer, tuner->shared), track->target);
+	struct direct_results *after = &track->direct_after;
+
+	if (backend != NULL)
+		regression_count_direct(plan == NULL ? &track->direct_before :
+		    after, tuner->healer, backend, plan == NULL ?
+		    DIRECT_AGE_MS : tuner->cluster_ms - plan->acted_ms);
+	if (track->verdict != PLAN_VERDICT_HELPED ||
+	    !regression_compare_direct(&track->direct_before, after))
+		return;
+	track->verdict = PLAN_VERDICT_NO_EFFECT;
+	str_fmt(track->why, sizeof(track->why), "%" PRId64 " of %" PRId64
+	    " direct requests failed after the change", after->failed,
+	    after->served + after->failed);
 }
 
 bool

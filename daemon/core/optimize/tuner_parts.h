@@ -72,6 +72,7 @@ struct tuner_track {
 	char			 why[200];
 	struct tuner_model	 models[TUNER_MODELS_MAX];
 	size_t			 model_count;
+	struct direct_results	 direct_before, direct_after;
 	/* Why the last baseline was discarded, until it has a window again. */
 	const char		*discarded;
 	/* Why this node offers no trial, or NULL. */
@@ -136,6 +137,9 @@ double	tuner_count_failures(const struct tuner *tuner,
 	    const struct drover_route_row *route, bool is_loaded);
 /* Change the track's verdict to "worse" if the trial harms any model. */
 void	tuner_judge_models(struct tuner_track *track);
+/* Count the direct requests, and reject a gain if more of them fail. */
+void	tuner_judge_direct(const struct tuner *tuner, struct tuner_track *track,
+	    const struct row_plan *plan);
 /* Return true if no setting gives the track's model more than one slot. */
 bool	tuner_has_single_slot(const struct tuner *tuner,
 	    const struct tuner_track *track);

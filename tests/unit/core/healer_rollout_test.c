@@ -57,6 +57,32 @@ failing_requests_stop_a_rollout(void)
 		}
 }
 
+/* No list of the latest requests has more than two of these failures. */
+static void
+direct_results_outlast_their_rows(void)
+{
+	for (int is_vague = 0; is_vague <= 1; is_vague++) {
+		set_up(DIRECT, 1000);
+		servers[0].new_fails = is_vague ? 20 : 9;
+		servers[0].is_vague = is_vague;
+		begin_rollout();
+		check_stopped("+n1", is_vague ? "3 of 3" : "to n1/a failed");
+		tear_down();
+	}
+}
+
+static void
+unknown_results_prove_nothing(void)
+{
+	set_up(DIRECT, 1000);
+	servers[0].is_vague = true;
+	begin_rollout();
+	check_finished();
+	CU_ASSERT_PTR_NOT_NULL(strstr(find_plan(0)->end_reason,
+	    "no client request has confirmed"));
+	tear_down();
+}
+
 static void
 earlier_failures_do_not_stop_a_rollout(void)
 {
@@ -423,6 +449,9 @@ static const struct suite_test tests[] = {
 	{ "without clients, nothing is awaited",
 	    without_clients_nothing_is_awaited },
 	{ "failing requests stop a rollout", failing_requests_stop_a_rollout },
+	{ "direct results outlast their rows",
+	    direct_results_outlast_their_rows },
+	{ "unknown results prove nothing", unknown_results_prove_nothing },
 	{ "earlier failures do not stop a rollout",
 	    earlier_failures_do_not_stop_a_rollout },
 	{ "an earlier backend stays under watch",

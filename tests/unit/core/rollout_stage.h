@@ -34,6 +34,8 @@ static struct server {
 	/* Every nth request fails with the old or the new version; 0: none. */
 	int			old_fails, new_fails;
 	int			sent;
+	/* The other direct requests have an unknown result. */
+	bool			is_vague;
 } servers[NODES];
 
 static struct table_image routes, requests;
@@ -114,6 +116,7 @@ send_request(struct server *server)
 	struct drover_request_row row = { .model = "m", .backend = "a",
 		.endpoint = "/api/chat", .status = is_listed ? 500 : 200,
 		.state = is_listed ? DROVER_REQUEST_STATE_FAILED :
+		    server->is_vague ? DROVER_REQUEST_STATE_UNKNOWN :
 		    DROVER_REQUEST_STATE_DONE,
 		.attempts = path == DIRECT ? NAN : 1,
 		.started = door.now_ms * NS_PER_MS };

@@ -14,6 +14,7 @@
 #include "core/optimize/tuner_parts.h"
 #include "effector/server/owner.h"
 #include "effector/tuned.h"
+#include "lib/util.h"
 #include "rules/fault.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/scratch.h"
@@ -417,6 +418,69 @@ only_failures_of_the_backend_count(void)
 	}
 }
 
+/* Run a trial that doubles the routed work, beside one direct client. */
+static enum plan_verdict
+try_beside_direct(enum drover_request_state before,
+    enum drover_request_state after, int *seconds, char why[257])
+{
+	struct row_plan *plan = malloc(sizeof(*plan));
+	struct drover_request_row row = { .backend = "a", .backend_node = "n1",
+		.model = "m", .endpoint = "/api/chat", .attempts = NAN };
+	enum plan_verdict verdict = PLAN_VERDICT_NONE;
+	struct table_image requests;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(plan);
+	begin_scene();
+	init_image(&requests, DROVER_TABLE_REQUEST);
+	healer.requests = &requests;
+	ASSERT_OFFER("slots=2");
+	*plan = (struct row_plan){ .id = 1, .class = FAULT_TUNE_TRIAL,
+		.strategy = STRATEGY_TUNE, .state = PLAN_STATE_VERIFYING,
+		.target = "n1/a", .device = "slots=2" };
+	for (*seconds = -60; verdict == PLAN_VERDICT_NONE; ++*seconds) {
+		CU_ASSERT_FATAL(*seconds < 3600);
+		if (*seconds == 0) {
+			plan->acted_ms = shared_time_ms(healer.shared);
+			CU_ASSERT_EQUAL_FATAL(state_put(door.state,
+			    ROW_TABLE_PLAN, plan), 0);
+		}
+		door.now_ms += 1000;
+		faults.checked_ms += 1000;
+		scene.node.sampled = row.started = door.now_ms * NS_PER_MS;
+		row.state = (uint8_t)(*seconds < 0 ? before : after);
+		scene.route.requests += *seconds < 0 ? 1 : 2;
+		scene.route.tokens = 30 * scene.route.requests;
+		healer_forget_rows(&healer);
+		publish_row(&nodes, &scene.node);
+		publish_row(&routes, &scene.route);
+		publish_row(&requests, &row);
+		tuner_update(tuner, &faults);
+		if (*seconds >= 0)
+			verdict = tuner_judge_trial(tuner, plan, why);
+	}
+	end_scene();
+	table_image_free(&requests);
+	return verdict;
+}
+
+static void
+failing_direct_requests_undo_a_gain(void)
+{
+#define TRY(BEFORE, AFTER, seconds)					\
+	try_beside_direct(DROVER_REQUEST_STATE_##BEFORE,		\
+	    DROVER_REQUEST_STATE_##AFTER, seconds, why)
+	int normal_s, seconds;
+	char why[257];
+
+	CU_ASSERT_EQUAL(TRY(DONE, DONE, &normal_s), PLAN_VERDICT_HELPED);
+	CU_ASSERT_EQUAL(TRY(DONE, UNKNOWN, &seconds), PLAN_VERDICT_HELPED);
+	CU_ASSERT_EQUAL(TRY(FAILED, FAILED, &seconds), PLAN_VERDICT_HELPED);
+	CU_ASSERT_EQUAL(TRY(DONE, FAILED, &seconds), PLAN_VERDICT_NO_EFFECT);
+	CU_ASSERT_PTR_NOT_NULL(strstr(why, "direct requests failed"));
+	CU_ASSERT_EQUAL(seconds, normal_s);
+#undef TRY
+}
+
 static void
 an_offer_needs_a_queue_and_a_unit_that_can_be_tuned(void)
 {
@@ -599,6 +663,8 @@ static const struct suite_test tests[] = {
 	    an_offer_ends_when_tuning_is_turned_off },
 	{ "only the failures of the backend count",
 	    only_failures_of_the_backend_count },
+	{ "failing direct requests undo a gain",
+	    failing_direct_requests_undo_a_gain },
 	{ "harm to another model undoes a gain",
 	    harm_to_another_model_undoes_a_gain },
 	{ "the context of ollama is read from its command",
