@@ -6,6 +6,7 @@
 
 #include "capture/result.h"
 #include "lib/secret.h"
+#include "protocol/answer.h"
 #include "protocol/json_member.h"
 #include "protocol/outcome.h"
 #include "protocol/own_request.h"
@@ -105,6 +106,8 @@ choose_role(struct exchange *exchange)
 		exchange->role = EXCHANGE_INFERENCE;
 		exchange->is_native = known->is_native;
 		exchange->is_opaque = known->is_opaque;
+		exchange->has_conversation =
+		    get_header(exchange, "x-conversation-id")[0] != '\0';
 		record->path = known->path;
 	}
 }
@@ -209,6 +212,12 @@ parse_body(struct exchange *exchange)
 	} else {
 		if (!multipart_is_form(type))
 			exchange->demand = token_charge_demand(&fields);
+		record->asked_tokens = exchange->demand.limit;
+		record->has_tools = fields.has_tools;
+		/* The other APIs ignore Ollama's options. */
+		if (exchange->is_native && !multipart_is_form(type))
+			record->asked_context = fmax(0,
+			    (double)num_ctx_get(&fields.index));
 		exchange->only_loads = exchange->is_native && !embeds &&
 		    fields.empty;
 		record->is_streamed = !embeds && (fields.has_stream ?
@@ -233,21 +242,21 @@ exchange_end_body(struct exchange *exchange)
 		    &exchange->body);
 }
 
-static bool
-has_encoding(const struct http_response_head *head)
+/* Return what follows the start of a header's line, or "". */
+static const char *
+find_header(const struct http_response_head *head, const char *name)
 {
-	static const char name[] = "content-encoding: ";
 	const char *line = head->lines, *end;
 	size_t left = head->lines_bytes;
 
 	while (left > 0 && (end = memchr(line, '\n', left)) != NULL) {
-		if (end - line >= (ptrdiff_t)sizeof(name) &&
+		if (end - line > (ptrdiff_t)strlen(name) &&
 		    strncasecmp(line, name, strlen(name)) == 0)
-			return is_encoding(line + strlen(name));
+			return line + strlen(name);
 		left -= (size_t)(end + 1 - line);
 		line = end + 1;
 	}
-	return false;
+	return "";
 }
 
 void
@@ -261,7 +270,10 @@ exchange_begin_response(struct exchange *exchange,
 	exchange->record.status = MIN(head->status, 599);
 	exchange->is_framed = strstr(head->type, "event-stream") != NULL ||
 	    strstr(head->type, "ndjson") != NULL;
-	exchange->is_encoded = has_encoding(head);
+	exchange->is_encoded = is_encoding(find_header(head,
+	    "content-encoding: "));
+	shared->is_llama |= str_has_prefix(find_header(head, "server: "),
+	    "llama.cpp");
 	if (head->status != 200 || exchange->role != EXCHANGE_INFERENCE)
 		return;
 	exchange->record.is_streamed = exchange->is_framed;
@@ -290,6 +302,8 @@ count_tokens(struct exchange *exchange)
 static void
 add_to_tail(struct exchange *exchange, const char *bytes, size_t length)
 {
+	size_t fresh = MIN(exchange->tail_length, ANSWER_OVERLAP_BYTES) +
+	    length;
 	char *tail = exchange->tail;
 
 	if (exchange->tail_length + length > sizeof(exchange->tail)) {
@@ -299,6 +313,9 @@ add_to_tail(struct exchange *exchange, const char *bytes, size_t length)
 	}
 	memcpy(tail + exchange->tail_length, bytes, length);
 	exchange->tail_length += length;
+	if (!exchange->is_opaque && !log_path_embeds(exchange->record.path))
+		exchange->marks = answer_scan(exchange->marks,
+		    tail + exchange->tail_length - fresh, fresh);
 	if (exchange->is_framed) {
 		exchange->unscanned += length;
 		count_tokens(exchange);
