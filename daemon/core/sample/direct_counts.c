@@ -5,10 +5,10 @@
 #include <stdlib.h>
 
 #include "core/publish/row_text.h"
+#include "core/sample/direct_rows.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "text/refusal_text.h"
 #include "text/request_routine.h"
 #include "text/request_time.h"
 #include "text/token_speed.h"
@@ -26,9 +26,6 @@
 #define STEP_MS		900
 /* Counters can show a direct request this long before its client is noticed. */
 #define EXCESS_MS	20000
-/* A shorter load or prompt is not named as the cause of a delay. */
-#define DELAY_MS	1000
-#define LONG_PROMPT	128
 /* Clients can forge their addresses, and the spool may be unwritable. */
 #define USAGE_CLIENTS_MAX 256
 #define USAGE_RECORDS_MAX 4096
@@ -104,134 +101,6 @@ count_usage(json_t *usage, const struct drover_request_row *row,
 	add_usage(usage, "duration_sum_ms", row->duration);
 }
 
-static void
-describe_origin(struct drover_request_row *row,
-    const struct request_report *record, const struct networks *networks)
-{
-	struct in6_addr address;
-
-	COPY(row->why, REQUEST_WHY_DIRECT);
-	if (network_parse(&address, record->client) &&
-	    networks_classify(networks, &address) == FROM_CONTAINER)
-		COPY(row->why, REQUEST_WHY_CONTAINER);
-}
-
-/* The row has no column for the program, so its reason names it. */
-static void
-describe_program(struct drover_request_row *row,
-    const struct request_report *record)
-{
-	bool is_contained = strcmp(row->why, REQUEST_WHY_CONTAINER) == 0;
-
-	if (record->program[0] == '\0')
-		return;
-	if (is_contained || strcmp(row->why, REQUEST_WHY_DIRECT) == 0)
-		str_fmt(row->why, sizeof(row->why), "sent by %s%s",
-		    record->program,
-		    is_contained ? " from a container or VM" : "");
-	else
-		(void)!str_extend(row->why, sizeof(row->why), " (sent by %s)",
-		    record->program);
-}
-
-/* Return the server's error in its own words or drover's, or NULL. */
-static const char *
-get_error(const struct request_report *record)
-{
-	if (record->quotation[0] != '\0')
-		return record->quotation;
-	return record->error != NULL ? record->error->summary : NULL;
-}
-
-static void
-describe_rejection(struct drover_request_row *row,
-    const struct request_report *record)
-{
-	row->state = DROVER_REQUEST_STATE_REFUSED;
-	row->outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
-	if (record->is_wrong_path && record->status == 404)
-		str_fmt(row->why, sizeof(row->why), "%s does not exist; check "
-		    "the client's base URL", row->endpoint);
-	else if (record->quotation[0] != '\0')
-		COPY(row->why, record->quotation);
-	else if (record->status == 404)
-		COPY(row->why, REFUSAL_TEXT_NO_MODEL);
-	else if (record->status == 403)
-		COPY(row->why, REFUSAL_TEXT_DENIED);
-	else if (!record->is_truncated &&
-	    record->sent_tokens > record->kept_tokens)
-		refusal_text_context(row->why, sizeof(row->why),
-		    record->sent_tokens, record->kept_tokens);
-	else
-		COPY(row->why, record->error != NULL ? record->error->summary :
-		    "the server rejected the request");
-}
-
-static void
-describe_result(struct drover_request_row *row,
-    const struct request_report *record)
-{
-	row->state = DROVER_REQUEST_STATE_DONE;
-	row->outcome = DROVER_REQUEST_OUTCOME_NONE;
-	if (record->result == REPORT_CANCELLED) {
-		row->state = DROVER_REQUEST_STATE_CANCELLED;
-		/* A server can log an error that the client never received. */
-		if (row->status >= 400)
-			row->status = 499;
-		COPY(row->why,
-		    "the client left before the response was complete");
-	} else if (record->result == REPORT_FAILED) {
-		row->state = DROVER_REQUEST_STATE_FAILED;
-		row->outcome = record->status >= 400 ?
-		    DROVER_REQUEST_OUTCOME_BACKEND_ERROR :
-		    DROVER_REQUEST_OUTCOME_INTERRUPTED;
-		if (get_error(record) != NULL)
-			COPY(row->why, get_error(record));
-		else if (record->reason != NULL)
-			COPY(row->why, record->reason);
-		else
-			str_fmt(row->why, sizeof(row->why), "the reason is "
-			    "unknown; see \"droverctl logs %s/%s\"",
-			    row->backend_node, row->backend);
-	} else if (record->result == REPORT_UNKNOWN ||
-	    record->result == REPORT_STOPPED) {
-		row->state = DROVER_REQUEST_STATE_UNKNOWN;
-		COPY(row->why, record->reason != NULL ? record->reason : "");
-	} else if (record->result == REPORT_CLIENT_ERROR) {
-		describe_rejection(row, record);
-	} else if (record->is_truncated) {
-		COPY(row->why, "the prompt was truncated");
-		if (record->sent_tokens > record->kept_tokens)
-			str_add(row->why, sizeof(row->why),
-			    " from %.0f to %.0f tokens", record->sent_tokens,
-			    record->kept_tokens);
-	} else if (record->load_ms > 0) {
-		str_fmt(row->why, sizeof(row->why),
-		    "loading the model took %.2f s",
-		    record->load_ms / MS_PER_S);
-	}
-}
-
-static void
-describe_delay(struct drover_request_row *row,
-    const struct request_report *record)
-{
-	double least_ms = fmax(DELAY_MS, record->duration_ms / 4);
-
-	if (record->wait_ms >= fmax(least_ms,
-	    fmax(record->load_ms, record->prompt_ms))) {
-		row->cause = DROVER_DELAY_QUEUE;
-		row->cause_time = record->wait_ms;
-	} else if (record->load_ms >= fmax(least_ms, record->prompt_ms)) {
-		row->cause = DROVER_DELAY_LOAD;
-		row->cause_time = fmin(record->load_ms, record->duration_ms);
-	} else if (record->prompt_ms >= least_ms &&
-	    record->prompt_tokens >= LONG_PROMPT) {
-		row->cause = DROVER_DELAY_PROMPT;
-		row->cause_time = record->prompt_ms;
-	}
-}
-
 /* A request with a stream keeps its ID from its first report to its end. */
 static void
 name_request(struct direct_counts *counts, struct drover_request_row *row,
@@ -246,29 +115,6 @@ name_request(struct direct_counts *counts, struct drover_request_row *row,
 	    ++counts->named & 0xffff);
 	if (stream != NULL)
 		COPY(stream->row_id, row->id);
-}
-
-/* Set the columns that running and finished requests have in common. */
-static void
-describe_request(struct direct_counts *counts, struct drover_request_row *row,
-    const char *backend, const struct request_report *record)
-{
-	memset(row, 0, sizeof(*row));
-	COPY(row->node, counts->node);
-	COPY(row->backend_node, counts->node);
-	COPY(row->backend, backend);
-	COPY(row->endpoint, report_get_path(record));
-	COPY(row->key, record->client[0] != '\0' ? record->client :
-	    REQUEST_UNKNOWN_CLIENT);
-	model_name_shorten(row->model, record->model[0] != '\0' ?
-	    record->model : COUNTS_UNKNOWN_MODEL);
-	row->status = record->status;
-	row->duration = record->duration_ms;
-	row->prompt_tokens = record->prompt_tokens;
-	row->tokens = record->output_tokens;
-	row->wait = record->wait_ms;
-	row->attempts = row->ahead = row->ttft = NAN;
-	describe_origin(row, record, &counts->networks);
 }
 
 /* A status above 400 explains a refusal, so it needs no diagnosis. */
@@ -321,19 +167,9 @@ add_request(struct direct_counts *counts, const char *backend,
 	else
 		row += counts->served++ % ROUTER_REQUESTS_MAX;
 	release_request(counts, (size_t)(row - counts->requests));
-	counts->has_error[row - counts->requests] = get_error(record) != NULL;
-	describe_request(counts, row, backend, record);
-	row->given = row->started = record->started_ns != 0 ?
-	    record->started_ns : record->ended_ns -
-	    llround(fmax(record->duration_ms, 0) * NS_PER_MS);
-	if (record->is_streamed)
-		row->ttft = record->first_token_ms;
-	else if (record->duration_ms >= record->generation_ms)
-		row->ttft = record->duration_ms - record->generation_ms;
-	row->early = !isnan(row->ttft);
-	describe_result(row, record);
-	describe_program(row, record);
-	describe_delay(row, record);
+	counts->has_error[row - counts->requests] =
+	    direct_rows_get_error(record) != NULL;
+	direct_rows_describe_ended(counts, row, backend, record);
 	return row;
 }
 
@@ -434,52 +270,6 @@ direct_counts_add(struct direct_counts *counts, struct direct_traffic *traffic,
 	return true;
 }
 
-static void
-describe_progress(struct drover_request_progress_row *progress,
-    const struct drover_request_row *row, const struct request_report *report,
-    bool is_silent)
-{
-	double used = report->prompt_tokens + fmax(report->output_tokens, 0);
-
-	memset(progress, 0, sizeof(*progress));
-	COPY(progress->id, row->id);
-	COPY(progress->node, row->node);
-	COPY(progress->program, report->program);
-	progress->advanced = report->advanced_ns;
-	progress->cached_tokens = report->cached_tokens;
-	progress->prompt_read = 100 * report->read_share;
-	progress->speed = is_silent ? NAN : report->speed;
-	progress->context = report->context_tokens;
-	/* A server can drop old tokens to make space for new ones. */
-	progress->context_used = used > report->context_tokens ?
-	    report->context_tokens : used;
-}
-
-static void
-explain_progress(struct drover_request_row *row,
-    const struct drover_request_progress_row *progress, bool is_silent)
-{
-	char text[sizeof(row->why)] = "";
-	size_t size = sizeof(text);
-
-	if (row->tokens > 0 && is_silent)
-		str_add(text, size, "; no recent output");
-	else if (row->tokens > 0 && progress->speed >= 0)
-		str_add(text, size, "; writing %.1f tok/s", progress->speed);
-	else if (progress->prompt_read >= 0)
-		str_add(text, size, "; read at least %.0f%% of the prompt",
-		    floor(progress->prompt_read + 1e-6));
-	if (!(row->tokens > 0) && progress->cached_tokens > 0)
-		str_add(text, size, "; %.0f tokens cached",
-		    progress->cached_tokens);
-	if (progress->context_used >= 0 && progress->context > 0)
-		str_add(text, size, "; context %.0f of %.0f tokens (%.0f%%)",
-		    progress->context_used, progress->context,
-		    floor(100 * progress->context_used / progress->context));
-	if (text[0] != '\0')
-		COPY(row->why, text + strlen("; "));
-}
-
 void
 direct_counts_add_running(struct direct_counts *counts,
     struct direct_traffic *traffic, const char *backend,
@@ -488,10 +278,7 @@ direct_counts_add_running(struct direct_counts *counts,
 	struct direct_stream *stream = direct_streams_open(&counts->streams,
 	    backend, report->id, counts->now_ms);
 	const char *model = report_get_model(report);
-	bool is_silent = counts->now_ns - report->advanced_ns >
-	    SPEED_SILENCE_MS * NS_PER_MS;
 	struct direct_running *running;
-	struct drover_request_row *row;
 
 	tally_add_in_flight(&counts->tally, model[0] != '\0' ? model :
 	    COUNTS_UNKNOWN_MODEL, counts->now_ms);
@@ -502,20 +289,9 @@ direct_counts_add_running(struct direct_counts *counts,
 	if (counts->running_count == ARRAY_SIZE(counts->running))
 		return;
 	running = &counts->running[counts->running_count++];
-	row = &running->row;
-	describe_request(counts, row, backend, report);
-	name_request(counts, row, stream, report);
-	row->state = DROVER_REQUEST_STATE_RUNNING;
-	row->outcome = DROVER_REQUEST_OUTCOME_NONE;
-	row->given = row->started = report->started_ns;
-	if (report->is_streamed)
-		row->ttft = report->first_token_ms;
-	else if (report->generation_ms >= 0)
-		row->ttft = fmax(0, (double)(report->advanced_ns -
-		    report->started_ns) / NS_PER_MS - report->generation_ms);
-	describe_progress(&running->progress, row, report, is_silent);
-	explain_progress(row, &running->progress, is_silent);
-	describe_program(row, report);
+	direct_rows_describe_running(counts, running, backend, report);
+	name_request(counts, &running->row, stream, report);
+	COPY(running->progress.id, running->row.id);
 }
 
 /*
