@@ -362,6 +362,7 @@ direct_counts_end(struct direct_counts *counts)
 {
 	int64_t elapsed_ms = counts->now_ms - counts->stepped_ms;
 
+	direct_rows_link_waiting(counts);
 	for (size_t i = 0; i < DIRECT_REQUESTS; i++)
 		if (!direct_counts_lacks_reason(counts, i))
 			release_request(counts, i);

@@ -31,6 +31,8 @@ struct direct_counts {
 	struct direct_running {
 		struct drover_request_row		row;
 		struct drover_request_progress_row	progress;
+		/* These are the report's. */
+		int64_t					id, behind_id;
 	}				 running[ROUTER_REQUESTS_MAX];
 	size_t				 running_count;
 	struct direct_streams		 streams;

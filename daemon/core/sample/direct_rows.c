@@ -7,6 +7,7 @@
 #include "lib/util.h"
 #include "text/refusal_text.h"
 #include "text/request_routine.h"
+#include "text/request_text.h"
 #include "text/token_speed.h"
 
 /* A shorter load or prompt is not named as the cause of a delay. */
@@ -23,24 +24,6 @@ describe_origin(struct drover_request_row *row,
 	if (network_parse(&address, record->client) &&
 	    networks_classify(networks, &address) == FROM_CONTAINER)
 		COPY(row->why, REQUEST_WHY_CONTAINER);
-}
-
-/* The row has no column for the program, so its reason names it. */
-static void
-describe_program(struct drover_request_row *row,
-    const struct request_report *record)
-{
-	bool is_contained = strcmp(row->why, REQUEST_WHY_CONTAINER) == 0;
-
-	if (record->program[0] == '\0')
-		return;
-	if (is_contained || strcmp(row->why, REQUEST_WHY_DIRECT) == 0)
-		str_fmt(row->why, sizeof(row->why), "sent by %s%s",
-		    record->program,
-		    is_contained ? " from a container or VM" : "");
-	else
-		(void)!str_extend(row->why, sizeof(row->why), " (sent by %s)",
-		    record->program);
 }
 
 const char *
@@ -86,7 +69,7 @@ describe_result(struct drover_request_row *row,
 		/* A server can log an error that the client never received. */
 		if (row->status >= 400)
 			row->status = 499;
-		COPY(row->why,
+		COPY(row->why, record->reason != NULL ? record->reason :
 		    "the client left before the response was complete");
 	} else if (record->result == REPORT_FAILED) {
 		row->state = DROVER_REQUEST_STATE_FAILED;
@@ -113,6 +96,8 @@ describe_result(struct drover_request_row *row,
 			str_add(row->why, sizeof(row->why),
 			    " from %.0f to %.0f tokens", record->sent_tokens,
 			    record->kept_tokens);
+	} else if (record->reason != NULL) {
+		COPY(row->why, record->reason);
 	} else if (record->load_ms > 0) {
 		str_fmt(row->why, sizeof(row->why),
 		    "loading the model took %.2f s",
@@ -140,6 +125,40 @@ describe_delay(struct drover_request_row *row,
 	}
 }
 
+static uint8_t
+encode_flag(bool is_set, bool is_known)
+{
+	return is_set ? DROVER_SUPPORT_YES :
+	    is_known ? DROVER_SUPPORT_NO : DROVER_SUPPORT_UNKNOWN;
+}
+
+static void
+describe_details(struct drover_request_row *row,
+    const struct request_report *record)
+{
+	static const uint8_t finishes[REPORT_FINISHES] = {
+		[REPORT_FINISH_STOP] = DROVER_REQUEST_FINISH_STOP,
+		[REPORT_FINISH_LIMIT] = DROVER_REQUEST_FINISH_LIMIT,
+		[REPORT_FINISH_TOOL] = DROVER_REQUEST_FINISH_TOOL,
+	};
+
+	COPY(row->program, record->program);
+	row->estimated = encode_flag(record->is_estimated, true);
+	row->tools = encode_flag(record->has_tools, record->is_read);
+	row->finish = finishes[record->finish];
+	row->empty = encode_flag(record->is_empty,
+	    record->finish != REPORT_FINISH_UNKNOWN);
+	row->concurrent = encode_flag(record->is_concurrent, false);
+	row->asked_tokens = record->asked_tokens > 0 ? record->asked_tokens :
+	    NAN;
+	row->asked_context = record->asked_context > 0 ? record->asked_context :
+	    NAN;
+	row->cached_tokens = record->cached_tokens;
+	row->load_time = record->load_ms;
+	row->prompt_time = record->prompt_ms;
+	row->generation_time = record->generation_ms;
+}
+
 /* Set the columns that running and finished requests have in common. */
 static void
 describe_request(const struct direct_counts *counts,
@@ -162,6 +181,7 @@ describe_request(const struct direct_counts *counts,
 	row->wait = record->wait_ms;
 	row->attempts = row->ahead = row->ttft = NAN;
 	describe_origin(row, record, &counts->networks);
+	describe_details(row, record);
 }
 
 void
@@ -179,7 +199,6 @@ direct_rows_describe_ended(const struct direct_counts *counts,
 		row->ttft = record->duration_ms - record->generation_ms;
 	row->early = !isnan(row->ttft);
 	describe_result(row, record);
-	describe_program(row, record);
 	describe_delay(row, record);
 }
 
@@ -188,11 +207,20 @@ describe_progress(struct drover_request_progress_row *progress,
     const struct drover_request_row *row, const struct request_report *report,
     bool is_silent)
 {
+	static const uint8_t phases[] = {
+		[REPORT_LOADING] = DROVER_REQUEST_PHASE_LOADING,
+		[REPORT_WAITING] = DROVER_REQUEST_PHASE_WAITING,
+		[REPORT_READING] = DROVER_REQUEST_PHASE_READING,
+		[REPORT_WRITING] = DROVER_REQUEST_PHASE_WRITING,
+	};
 	double used = report->prompt_tokens + fmax(report->output_tokens, 0);
 
 	memset(progress, 0, sizeof(*progress));
 	COPY(progress->node, row->node);
 	COPY(progress->program, report->program);
+	progress->phase = phases[report->phase];
+	progress->ahead = row->ahead;
+	progress->tokens = report->output_tokens;
 	progress->advanced = report->advanced_ns;
 	progress->cached_tokens = report->cached_tokens;
 	progress->prompt_read = 100 * report->read_share;
@@ -221,7 +249,8 @@ explain_progress(struct drover_request_row *row,
 		str_add(text, size, "; %.0f tokens cached",
 		    progress->cached_tokens);
 	if (progress->context_used >= 0 && progress->context > 0)
-		str_add(text, size, "; context %.0f of %.0f tokens (%.0f%%)",
+		str_add(text, size, "; context %s%.0f of %.0f tokens (%.0f%%)",
+		    request_text_mark(row, progress->context_used),
 		    progress->context_used, progress->context,
 		    floor(100 * progress->context_used / progress->context));
 	if (text[0] != '\0')
@@ -246,7 +275,24 @@ direct_rows_describe_running(const struct direct_counts *counts,
 	else if (report->generation_ms >= 0)
 		row->ttft = fmax(0, (double)(report->advanced_ns -
 		    report->started_ns) / NS_PER_MS - report->generation_ms);
+	if (report->phase == REPORT_WAITING && report->ahead > 0)
+		row->ahead = report->ahead;
+	running->id = report->id;
+	running->behind_id = report->behind_id;
 	describe_progress(&running->progress, row, report, is_silent);
 	explain_progress(row, &running->progress, is_silent);
-	describe_program(row, report);
+}
+
+void
+direct_rows_link_waiting(struct direct_counts *counts)
+{
+	struct direct_running *first = counts->running, *waiting, *other;
+	const struct direct_running *end = first + counts->running_count;
+
+	for (waiting = first; waiting < end; waiting++)
+		for (other = first; waiting->behind_id != 0 && other < end;
+		    other++)
+			if (other->id == waiting->behind_id && strcmp(
+			    other->row.backend, waiting->row.backend) == 0)
+				COPY(waiting->progress.behind, other->row.id);
 }

@@ -17,5 +17,7 @@ void	direct_rows_describe_ended(const struct direct_counts *counts,
 void	direct_rows_describe_running(const struct direct_counts *counts,
 	    struct direct_running *running, const char *backend,
 	    const struct request_report *report);
+/* Name the request that each waiting one is behind, once all have IDs. */
+void	direct_rows_link_waiting(struct direct_counts *counts);
 
 #endif

@@ -82,6 +82,9 @@ free_batch(struct batch *batch)
 	while ((request = next_part(batch, &i)) != NULL)
 		request_leave(request);
 	parent->usage.charge = batch->charge;
+	parent->usage.is_exact = batch->charge.estimated == 0 &&
+	    batch->charge.prompt > 0 &&
+	    batch->charge.prompt == parent->usage.prompt_tokens;
 	for (i = 0; i < batch->started; i++) {
 		json_writer_free(&batch->parts[i].response);
 		json_writer_free(&batch->parts[i].vectors);

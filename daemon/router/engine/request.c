@@ -694,6 +694,7 @@ request_row(const struct request *request, struct drover_request_row *row)
 	row->prompt_tokens = request->usage.prompt_tokens > 0 ?
 	    request->usage.prompt_tokens : ticket->prompt_tokens;
 	row->tokens = request->tokens;
+	request_result_describe(request, row);
 	if (request->response.state == DROVER_REQUEST_STATE_WAITING &&
 	    ticket->state == TICKET_WAITS) {
 		row->wait +=

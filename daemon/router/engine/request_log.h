@@ -84,6 +84,9 @@ struct request;
 /* request_result.c: set an entry's result, shape and details of a failure. */
 void	request_result_fill(const struct request *request,
 	    struct journal_entry *entry);
+/* request_result.c: complete a row whose tokens are set. */
+void	request_result_describe(const struct request *request,
+	    struct drover_request_row *row);
 /*
  * request_stall.c: return the time in ms for which the request has waited for
  * an unresponsive server, or 0.  is_locked refers to the dispatch mutex.

@@ -125,6 +125,41 @@ get_asked_context(const struct request *request)
 	return route != NULL && route->context > 0 ? 0 : context;
 }
 
+static double
+nan_if_zero(double value)
+{
+	return value > 0 ? value : NAN;
+}
+
+void
+request_result_describe(const struct request *request,
+    struct drover_request_row *row)
+{
+	const struct delay_report *report = &request->response.facts.report;
+
+	report_copy_program(row->program,
+	    request_header(request, "user-agent"));
+	row->estimated = !request->usage.is_exact &&
+	    row->prompt_tokens + row->tokens > 0 ? DROVER_SUPPORT_YES :
+	    DROVER_SUPPORT_NO;
+	/* The demand is set once the body has been parsed. */
+	if (request->usage.demand.choices > 0)
+		row->tools = request->fields.has_tools ? DROVER_SUPPORT_YES :
+		    DROVER_SUPPORT_NO;
+	if (request->usage.at_limit)
+		row->finish = DROVER_REQUEST_FINISH_LIMIT;
+	if (request->ticket.result.concurrent_requests > 0)
+		row->concurrent = DROVER_SUPPORT_YES;
+	row->asked_tokens = nan_if_zero(request->usage.demand.limit);
+	row->asked_context = nan_if_zero(get_asked_context(request));
+	row->cached_tokens = nan_if_zero(report->cached);
+	/* Ollama reports a load time even if the model was loaded. */
+	row->load_time = request->ticket.attempt.cold ?
+	    nan_if_zero(report->load_ms) : NAN;
+	row->prompt_time = nan_if_zero(report->prompt_ms);
+	row->generation_time = nan_if_zero(report->generation_ms);
+}
+
 void
 request_result_fill(const struct request *request, struct journal_entry *entry)
 {
@@ -134,8 +169,7 @@ request_result_fill(const struct request *request, struct journal_entry *entry)
 	entry->is_cut = request->kind != KIND_OTHER && !request->caller.peer &&
 	    request->response.state == DROVER_REQUEST_STATE_CANCELLED &&
 	    request->started && !request->response.cancelled;
-	report_copy_program(entry->program,
-	    request_header(request, "user-agent"));
+	memcpy(entry->program, entry->row.program, sizeof(entry->program));
 	if (entry->result == RESULT_SERVED)
 		return;
 	copy_error(request, entry);

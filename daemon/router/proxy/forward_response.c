@@ -452,6 +452,9 @@ parse_usage(struct forward *forward)
 	if (reported.generated > 0 && (forward->repeats.ends < 2 ||
 	    reported.generated > request->tokens))
 		request->tokens = forward->earlier_tokens + reported.generated;
+	request->usage.is_exact = reported.prompt > 0 &&
+	    request->usage.prompt_tokens == reported.prompt &&
+	    request->tokens == reported.generated;
 	request->response.facts.report = reported.report;
 	forward->ticket->report.prompt_speed = reported.prompt_speed;
 	forward->ticket->report.generation_ms = reported.report.generation_ms;

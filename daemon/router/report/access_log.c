@@ -254,6 +254,8 @@ add_entry(struct access_log *log, struct json_writer *text,
 	if (!forwarded) {
 		add_number(text, MEMBER("prompt_tokens"), row->prompt_tokens);
 		add_number(text, MEMBER("tokens"), row->tokens);
+		if (row->estimated == DROVER_SUPPORT_YES)
+			append(text, ",\"estimated\":\"yes\"");
 	}
 	if (entry->truncation.happened)
 		append(text, ",\"truncated\":true");

@@ -14,7 +14,7 @@ records() {
 	    select((.attempts == null) == $direct)] | sort_by(.started) |
 	    map({endpoint, status, model: (.model | rtrimstr(":latest"))} +
 	    if .status == 200 then {state, prompt_tokens, tokens}
-	    else {error: (.why | sub("^\\w+ on n1: | \\(sent by .*"; ""; "g"))}
+	    else {error: (.why | sub("^\\w+ on n1: "; ""))}
 	    end)' "$work/requests.log"
 }
 

@@ -32,6 +32,8 @@ target_link_options(test-core-offload PRIVATE -Wl,--wrap=log_reader_ask)
 drover_unit_test(core-direct-use SOURCES direct_use_test.c
 	LIBS drover-core-parts)
 drover_unit_test(core-direct SOURCES direct_test.c LIBS drover-core-parts)
+drover_unit_test(core-direct-rows SOURCES direct_rows_test.c
+	LIBS drover-core-parts)
 drover_unit_test(core-direct-gauges SOURCES direct_gauges_test.c
 	LIBS drover-core-parts)
 drover_unit_test(core-log-watch SOURCES log_watch_test.c LIBS drover-core-parts)

@@ -385,7 +385,7 @@ the_log_adds_its_details(void)
 	log_request(&request)->load_ms = 700;
 	advance(1);
 	CU_ASSERT(ended[SOURCE_CAPTURE] == 3 &&
-	    counts.requests[1].why[0] == 's');
+	    counts.requests[1].why[0] == 'd');
 	finish();
 }
 

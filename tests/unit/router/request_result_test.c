@@ -96,6 +96,7 @@ names_program(const char *user_agent, const char *program)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(request);
 	request->head.headers = &header;
 	request->head.header_count = 1;
+	request_result_describe(request, &entry.row);
 	request_result_fill(request, &entry);
 	free(request);
 	return strcmp(entry.program, program) == 0;
@@ -111,7 +112,32 @@ key_is_no_program(void)
 	CU_ASSERT(names_program("9f86d081884c7d659a2feaa0c55ad015", ""));
 }
 
+static void
+row_has_what_the_router_knows(void)
+{
+	struct request *request = calloc(1, sizeof(*request));
+	struct drover_request_row row = { .prompt_tokens = 9 };
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(request);
+	request_result_describe(request, &row);
+	CU_ASSERT_EQUAL(row.estimated, DROVER_SUPPORT_YES);
+	CU_ASSERT_EQUAL(row.tools, DROVER_SUPPORT_UNKNOWN);
+	CU_ASSERT(isnan(row.asked_tokens) && isnan(row.prompt_time));
+	request->usage = (struct request_usage){ .is_exact = true,
+		.at_limit = true, .demand = { .choices = 1, .limit = 8 } };
+	request->response.facts.report.load_ms = 40;
+	request->response.facts.report.prompt_ms = 20;
+	request_result_describe(request, &row);
+	free(request);
+	CU_ASSERT_EQUAL(row.estimated, DROVER_SUPPORT_NO);
+	CU_ASSERT_EQUAL(row.tools, DROVER_SUPPORT_NO);
+	CU_ASSERT_EQUAL(row.finish, DROVER_REQUEST_FINISH_LIMIT);
+	CU_ASSERT(row.asked_tokens == 8 && row.prompt_time == 20);
+	CU_ASSERT(isnan(row.load_time));
+}
+
 static const struct suite_test tests[] = {
+	{ "a row has what the router knows", row_has_what_the_router_knows },
 	{ "a key in the User-Agent is not kept", key_is_no_program },
 	{ "an operator's cancellation is no timeout",
 	    operators_cancellation_is_no_timeout },
