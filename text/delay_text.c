@@ -132,7 +132,8 @@ delay_text(char text[DELAY_TEXT_BYTES], const struct drover_request_row *row)
 	text[0] = '\0';
 	if (row->state == DROVER_REQUEST_STATE_UNKNOWN)
 		str_fmt(text, DELAY_TEXT_BYTES, "The request ended after "
-		    "%.1f s, but %s.", row->duration / 1000, row->why);
+		    "%.1f s, but %s.", row->duration / 1000,
+		    row->why[0] != '\0' ? row->why : "its result is unknown");
 	else if (has_failed(row))
 		describe_failure(text, row);
 	else if (active && request_is_direct(row))

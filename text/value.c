@@ -9,6 +9,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text.h"
+#include "text/request_text.h"
 
 #define DAYS_MAX_S	1e9
 #define AGE_MAX_S	1e15
@@ -338,7 +339,8 @@ value_format(char *text, size_t size, const struct value *value,
 		figure_time(result, value->time_ns);
 		break;
 	}
-	str_clip(text, size, result[0] != '\0' ? result : "-");
+	str_fmt(text, size, "%s%s", value->is_estimate ? REQUEST_ESTIMATE_MARK :
+	    "", result[0] != '\0' ? result : "-");
 	return text;
 }
 

@@ -36,6 +36,7 @@ struct value {
 	enum unit	 unit;
 	const char	*unit_name;	/* for STYLE_EXACT; may be NULL */
 	bool		 counter;	/* STYLE_ROUNDED omits the decimals */
+	bool		 is_estimate;	/* a number gets a mark */
 	union {
 		const char	*text;	/* borrowed, and not sanitized */
 		bool		 boolean;

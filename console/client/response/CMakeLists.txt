@@ -6,4 +6,4 @@ add_library(drover-answer STATIC action_text.c answer.c capacity.c columns.c
 	step_phrase.c summary.c terminal_table.c traits.c)
 target_include_directories(drover-answer PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-answer PUBLIC drover-static drover-text drover-verb
-	PkgConfig::JANSSON PRIVATE drover-replica drover-rules)
+	PkgConfig::JANSSON PRIVATE drover-replica drover-requests drover-rules)

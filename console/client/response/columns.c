@@ -1,9 +1,11 @@
 /* Print arrays of JSON objects as tables; see columns.def. */
 
 #include <assert.h>
+#include <string.h>
 
 #include "answer.h"
 #include "field.h"
+#include "lib/json_get.h"
 #include "lib/util.h"
 #include "list.h"
 #include "terminal_table.h"
@@ -27,6 +29,8 @@ struct json_rows {
 	struct column_set		 columns;
 	/* The schema of each column, or NULL if it is not in a segment. */
 	const struct segment_column	*fields[LIST_COLUMNS_MAX];
+	/* Scripts need plain numbers, and read the column "estimated". */
+	bool				 is_terminal;
 };
 
 static struct value
@@ -34,13 +38,22 @@ get_cell(void *context, size_t row, int column)
 {
 	const struct json_rows *source = context;
 	const char *name = source->columns.column[column].name;
-	const json_t *value = json_object_get(json_array_get(source->rows, row),
-	    name);
+	const json_t *object = json_array_get(source->rows, row);
+	const json_t *value = json_object_get(object, name);
+	bool is_estimated = strcmp(json_get_text(object, "estimated"),
+	    "yes") == 0;
+	struct value cell;
 
 	if (source->fields[column] != NULL && json_is_string(value) &&
 	    gpu_use_is_blank(name, json_string_value(value)))
 		value = NULL;
-	return field_read(source->fields[column], value);
+	if (strcmp(name, "estimated") == 0 && json_is_string(value) &&
+	    !is_estimated)
+		value = NULL;
+	cell = field_read(source->fields[column], value);
+	cell.is_estimate = source->is_terminal && is_estimated &&
+	    cell.unit == UNIT_tokens && json_number_value(value) > 0;
+	return cell;
 }
 
 static void
@@ -56,7 +69,8 @@ print_rows(FILE *stream, const char *name, struct json_rows *source)
 	};
 
 	assert(source->columns.count <= LIST_COLUMNS_MAX);
-	if (list_is_terminal(stream))
+	source->is_terminal = list_is_terminal(stream);
+	if (source->is_terminal)
 		terminal_print_table(&(struct terminal){ stream,
 		    terminal_get_width(stream), time(NULL) }, name, &table);
 	else

@@ -18,6 +18,9 @@ field_find(const char *table, const char *name)
 			if (strcmp(found->columns[j].name, name) == 0)
 				return &found->columns[j];
 	}
+	/* list_served.c adds the progress of running requests to their rows. */
+	if (strcmp(table, "request") == 0)
+		return field_find("request_progress", name);
 	/* The API appends columns of the offload table to the models. */
 	return strcmp(table, "model") == 0 ? field_find("offload", name) : NULL;
 }

@@ -7,9 +7,11 @@
 #include "field.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "lib/words.h"
+#include "lib/util.h"
 #include "list.h"
+#include "store/request_json.h"
 #include "text.h"
+#include "text/request_text.h"
 
 #define LAST	5	/* number of recent requests shown */
 
@@ -19,6 +21,8 @@
 /* The results are valid until the end of the enclosing block. */
 #define VALUE(row, member) format_value(row, member, (char[FIGURE_BYTES]){""})
 #define SPAN(row, member) format_span(row, member, (char[FIGURE_BYTES]){""})
+#define STATE(row) (strcmp(json_get_text(row, "state"), "unknown") == 0 ? \
+	REQUEST_WORD_ENDED : VALUE(row, "state"))
 
 /* Format a member as a column of the request table, or as "-" if unknown. */
 static const char *
@@ -57,7 +61,34 @@ compare_start_times(const void *one, const void *other)
 	return (a > b) - (a < b);
 }
 
-/* Return a new array with the requests of a response, oldest first. */
+static void
+join_progress(json_t *row, const json_t *response)
+{
+	static const char *const members[] = { "phase", "behind", "ahead",
+		"tokens" };
+	const json_t *progress;
+	size_t i;
+
+	if (strcmp(json_get_text(row, "state"), "running") != 0)
+		return;
+	json_array_foreach(json_object_get(response, "progress"), i, progress) {
+		if (strcmp(json_get_text(progress, "id"),
+		    json_get_text(row, "id")) != 0)
+			continue;
+		for (size_t j = 0; j < ARRAY_SIZE(members); j++) {
+			json_t *value = json_object_get(progress, members[j]);
+
+			/* Either count of tokens can be the more recent. */
+			if (has_value(progress, members[j]) &&
+			    strcmp(json_get_text(progress, members[j]),
+			    "unknown") != 0 && !(json_number_value(value) <
+			    json_get_number(row, members[j])))
+				json_object_set(row, members[j], value);
+		}
+	}
+}
+
+/* Return a new array of the requests with their progress, oldest first. */
 static json_t *
 sort_requests(const json_t *response)
 {
@@ -68,7 +99,7 @@ sort_requests(const json_t *response)
 	if (order == NULL)
 		return json_incref(rows);
 	for (i = 0; i < count; i++)
-		order[i] = json_array_get(rows, i);
+		join_progress(order[i] = json_array_get(rows, i), response);
 	qsort(order, count, sizeof(*order), compare_start_times);
 	for (sorted = json_array(), i = 0; i < count; i++)
 		json_array_append(sorted, order[i]);
@@ -87,7 +118,7 @@ print_recent(FILE *stream, const json_t *response)
 			fprintf(stream, "%s  %s  %s/%s, %s: %s\n",
 			    shown++ == 0 ? "\nrecent requests:\n" : "",
 			    VALUE(row, "started"), VALUE(row, "backend_node"),
-			    VALUE(row, "backend"), VALUE(row, "state"),
+			    VALUE(row, "backend"), STATE(row),
 			    VALUE(row, "why"));
 	json_decref(sorted);
 }
@@ -146,23 +177,16 @@ print_member(FILE *stream, const char *label, const json_t *row,
 		fprintf(stream, "  %-9s %s\n", label, VALUE(row, member));
 }
 
-#define WORD(dictionary, NAME, value, text)	[value] = (text),
-static const char *const states[] = {
-	DROVER_DICTIONARY_REQUEST_STATE(WORD)
-}, *const outcomes[] = {
-	DROVER_DICTIONARY_REQUEST_OUTCOME(WORD)
-};
-#undef WORD
-
-/* Return the value of an enumerated member, or 0 if it is unknown. */
-static uint8_t
-parse_word(const json_t *row, const char *member, const char *const *words,
-    size_t count)
+static void
+print_line(FILE *stream, const char *label,
+    void (*describe)(char *, size_t, const struct drover_request_row *),
+    const struct drover_request_row *request)
 {
-	int value = words_find(words, count, json_get_text(row, member),
-	    strcmp);
+	char text[DELAY_TEXT_BYTES];
 
-	return (uint8_t)MAX(value, 0);
+	describe(text, sizeof(text), request);
+	if (text[0] != '\0')
+		fprintf(stream, "  %-9s %s\n", label, text);
 }
 
 /* See request_is_direct(). */
@@ -173,26 +197,22 @@ is_direct(const json_t *row)
 }
 
 static void
-summarize_request(char text[DELAY_TEXT_BYTES], const json_t *row)
+print_response(FILE *stream, const json_t *row,
+    const struct drover_request_row *request)
 {
-	struct drover_request_row request = {
-		.state = parse_word(row, "state", states, ARRAY_SIZE(states)),
-		.outcome = parse_word(row, "outcome", outcomes,
-		    ARRAY_SIZE(outcomes)),
-		.cause = parse_word(row, "cause", delay_words, DELAY_CAUSES),
-		.attempts = is_direct(row) ? NAN : 0,
-		.status = json_get_integer(row, "status"),
-		.cause_time = json_number_value(json_object_get(row,
-		    "cause_time")),
-		.duration = json_number_value(json_object_get(row, "duration")),
-	};
-
-	text_clean(request.model, sizeof(request.model),
-	    json_get_text(row, "model"));
-	text_clean(request.why, sizeof(request.why), json_get_text(row, "why"));
-	text_clean(request.cause_detail, sizeof(request.cause_detail),
-	    json_get_text(row, "cause_detail"));
-	delay_text(text, &request);
+	/* An error response has no first token. */
+	if (!isnan(request->ttft) && request->status < 400)
+		fprintf(stream, "  TTFT      %s\n", SPAN(row, "ttft"));
+	if (request->tokens > 0 || request->prompt_tokens > 0)
+		fprintf(stream, "  tokens    %s%s generated, %s%s in the "
+		    "prompt\n", request_text_mark(request, request->tokens),
+		    VALUE(row, "tokens"),
+		    request_text_mark(request, request->prompt_tokens),
+		    VALUE(row, "prompt_tokens"));
+	print_member(stream, "cached", row, "cached_tokens");
+	print_line(stream, "finished", request_text_finish, request);
+	print_line(stream, "times", request_text_times, request);
+	fprintf(stream, "  duration  %s\n", SPAN(row, "duration"));
 }
 
 /*
@@ -223,16 +243,18 @@ list_request(FILE *stream, const json_t *response)
 	json_t *sorted = sort_requests(response);
 	const json_t *row = json_array_get(sorted, json_array_size(sorted) - 1);
 	const json_t *pull = find_pull(response, row);
-	char text[DELAY_TEXT_BYTES];
+	char text[DELAY_TEXT_BYTES], summary[DELAY_TEXT_BYTES];
+	struct drover_request_row request;
 
-	summarize_request(text, row);
+	(void)request_json_read(&request, row);
+	delay_text(summary, &request);
+	text_clean(text, sizeof(text), summary);
 	/* A background pull fails after its request has been accepted. */
 	if (json_get_integer(row, "status") == 202 &&
 	    strcmp(json_get_text(pull, "state"), "failed") == 0)
 		str_fmt(text, sizeof(text), "The pull failed: %s.",
 		    VALUE(pull, "message"));
-	fprintf(stream, "%s\n%s  %s", text, VALUE(row, "id"),
-	    VALUE(row, "state"));
+	fprintf(stream, "%s\n%s  %s", text, VALUE(row, "id"), STATE(row));
 	if (has_value(row, "status"))
 		fprintf(stream, ", HTTP %s", VALUE(row, "status"));
 	fputs("\n  request   ", stream);
@@ -241,11 +263,14 @@ list_request(FILE *stream, const json_t *response)
 	fprintf(stream, "for %s\n", VALUE(row, "model"));
 	print_member(stream, "alias", row, "alias");
 	print_member(stream, "not used", row, "passed_over");
+	print_line(stream, "options", request_text_options, &request);
 	fprintf(stream, "  received  %s on %s, from %s", VALUE(row, "started"),
 	    VALUE(row, "node"), VALUE(row, "key"));
 	if (has_value(row, "address") &&
 	    strcmp(VALUE(row, "address"), VALUE(row, "key")) != 0)
 		fprintf(stream, " at %s", VALUE(row, "address"));
+	if (has_value(row, "program"))
+		fprintf(stream, " (%s)", VALUE(row, "program"));
 	if (is_direct(row))
 		fprintf(stream, "\n  backend   %s/%s, without the router\n",
 		    VALUE(row, "backend_node"), VALUE(row, "backend"));
@@ -264,20 +289,15 @@ list_request(FILE *stream, const json_t *response)
 		fprintf(stream, "  backend   %s/%s, %s tried\n",
 		    VALUE(row, "backend_node"), VALUE(row, "backend"),
 		    VALUE(row, "attempts"));
+	print_member(stream, "phase", row, "phase");
+	print_member(stream, "behind", row, "behind");
 	print_member(stream, "why", row, "why");
 	if (pull != NULL)
 		fprintf(stream, "  pull      %s on %s/%s\n",
 		    VALUE(pull, "state"), VALUE(pull, "node"),
 		    VALUE(pull, "backend"));
 	print_member(stream, "excluded", row, "excluded");
-	/* An error response has no first token. */
-	if (json_is_number(json_object_get(row, "ttft")) &&
-	    json_get_integer(row, "status") < 400)
-		fprintf(stream, "  TTFT      %s\n", SPAN(row, "ttft"));
-	if (has_value(row, "tokens") || has_value(row, "prompt_tokens"))
-		fprintf(stream, "  tokens    %s generated, %s in the prompt\n",
-		    VALUE(row, "tokens"), VALUE(row, "prompt_tokens"));
-	fprintf(stream, "  duration  %s\n", SPAN(row, "duration"));
+	print_response(stream, row, &request);
 	print_member(stream, "trace", row, "trace");
 	json_decref(sorted);
 }

@@ -10,6 +10,7 @@
 #include "list.h"
 #include "text.h"
 #include "text/request_routine.h"
+#include "text/request_text.h"
 #include "when.h"
 
 #define WIDTH_DEFAULT	80

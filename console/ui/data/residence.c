@@ -85,13 +85,40 @@ const struct drover_request_progress_row *
 request_find_progress(const struct ui_data *data,
     const struct drover_request_row *row)
 {
-	if (row->state != DROVER_REQUEST_STATE_RUNNING ||
-	    !request_is_direct(row))
+	if (row->state != DROVER_REQUEST_STATE_RUNNING)
 		return NULL;
 	ROW_EACH(progress, data, request_progress)
 		if (strcmp(progress->id, row->id) == 0)
 			return progress;
 	return NULL;
+}
+
+double
+request_current_tokens(const struct ui_data *data,
+    const struct drover_request_row *row)
+{
+	const struct drover_request_progress_row *progress =
+	    request_find_progress(data, row);
+
+	return progress != NULL && progress->tokens > 0 ?
+	    fmax(row->tokens, progress->tokens) : row->tokens;
+}
+
+const char *
+request_get_phase(const struct ui_data *data,
+    const struct drover_request_row *row)
+{
+	static const char *const words[] = {
+#define WORD(dictionary, NAME, value, text)	[value] = (text),
+		DROVER_DICTIONARY_REQUEST_PHASE(WORD)
+#undef WORD
+	};
+	const struct drover_request_progress_row *progress =
+	    request_find_progress(data, row);
+
+	return progress == NULL || progress->phase >= ARRAY_SIZE(words) ||
+	    progress->phase == DROVER_REQUEST_PHASE_UNKNOWN ? NULL :
+	    words[progress->phase];
 }
 
 double
@@ -101,7 +128,8 @@ request_current_speed(const struct ui_data *data,
 	const struct drover_request_progress_row *progress =
 	    request_find_progress(data, row);
 
-	if (progress != NULL)
+	if (progress != NULL && (progress->speed >= 0 ||
+	    request_is_direct(row)))
 		return progress->speed;
 	/* The router gives one of these causes while a stream is silent. */
 	if (row->state == DROVER_REQUEST_STATE_RUNNING &&
@@ -119,6 +147,8 @@ request_is_reading(const struct ui_data *data,
 	const struct drover_request_progress_row *progress =
 	    request_find_progress(data, row);
 
+	if (request_get_phase(data, row) != NULL)
+		return progress->phase == DROVER_REQUEST_PHASE_READING;
 	return progress != NULL && row->prompt_tokens *
 	    (100 - progress->prompt_read) / 100 > BATCH_TOKENS;
 }

@@ -43,7 +43,13 @@ double	request_speed(const struct drover_request_row *row);
 /* Like request_speed(), but prefer the speed that the server reports. */
 double	request_current_speed(const struct ui_data *data,
 	    const struct drover_request_row *row);
-/* Return the progress of a running direct request, or NULL. */
+/* Return the tokens so far, including any that the server holds back. */
+double	request_current_tokens(const struct ui_data *data,
+	    const struct drover_request_row *row);
+/* Return the word for a running request's phase, or NULL if it is unknown. */
+const char *request_get_phase(const struct ui_data *data,
+	    const struct drover_request_row *row);
+/* Return the progress of a running request, or NULL. */
 const struct drover_request_progress_row *request_find_progress(
 	    const struct ui_data *data, const struct drover_request_row *row);
 /* Return true if much of a running request's prompt is known to be unread. */

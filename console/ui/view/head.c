@@ -560,8 +560,8 @@ draw_serving(const struct ui_data *data, const struct totals *sum,
 		x = draw_total(grid, x, end, is_light ? "" : "rejected ",
 		    count, ROLE_WARNING, is_light ? " rejected in 15m" : "");
 	if (sum->unexplained > 0)
-		x = draw_total(grid, x, end, "unknown ",
-		    FORMAT_SHORT(sum->unexplained, UNIT_count), ROLE_NOTICE,
+		x = draw_total(grid, x, end, "ended ",
+		    FORMAT_SHORT(sum->unexplained, UNIT_count), ROLE_TEXT,
 		    is_cut ? "+" : "");
 	x = draw_backends(sum, grid, x, end);
 	if (!is_light || sum->waiting > 0)

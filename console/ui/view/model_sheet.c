@@ -137,7 +137,10 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		served_state(row, cell);
 		/* Say what a model does, unless it has a problem. */
 		if (cell->role == ROLE_GOOD && request != NULL)
-			cell_sign(cell, (struct sign){request->tokens > 0 ?
+			cell_sign(cell, (struct sign){
+			    request_get_phase(data, request) != NULL ?
+			    request_get_phase(data, request) :
+			    request_current_tokens(data, request) > 0 ?
 			    "writing" : request_is_reading(data, request) ?
 			    "reading" : "working", GLYPH_BUSY, ROLE_CURVE_4},
 			    cell->order);

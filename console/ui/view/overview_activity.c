@@ -10,6 +10,7 @@
 #include "status/status.h"
 #include "store/counts.h"
 #include "text.h"
+#include "text/request_text.h"
 #include "text/request_time.h"
 #include "view/overview.h"
 #include "view/plan_brief.h"
@@ -164,13 +165,20 @@ describe_progress(const struct ui_data *data,
     const struct drover_request_progress_row *progress, char *text, size_t size)
 {
 	double speed = request_current_speed(data, row);
+	double tokens = request_current_tokens(data, row);
+	int phase = progress != NULL ? progress->phase : 0;
 
 	if (row->state == DROVER_REQUEST_STATE_WAITING) {
 		str_fmt(text, size, "waiting%s%s", row->why[0] != '\0' ? ": " :
 		    "", row->why);
-	} else if (row->tokens > 0) {
-		str_fmt(text, size, "wrote %s token%s", FORMAT_SHORT(
-		    row->tokens, UNIT_tokens), row->tokens == 1 ? "" : "s");
+	} else if (phase == DROVER_REQUEST_PHASE_LOADING) {
+		str_clip(text, size, "loading the model");
+	} else if (phase == DROVER_REQUEST_PHASE_WRITING && !(tokens > 0)) {
+		str_clip(text, size, "writing");
+	} else if (tokens > 0) {
+		str_fmt(text, size, "wrote %s%s token%s",
+		    request_text_mark(row, tokens),
+		    FORMAT_SHORT(tokens, UNIT_tokens), tokens == 1 ? "" : "s");
 		if (speed > 0)
 			str_add(text, size, " at %s tok/s",
 			    FORMAT_SHORT(speed, UNIT_per_s));
@@ -185,9 +193,12 @@ describe_progress(const struct ui_data *data,
 			str_fmt(text, size, "read %.0f%%+ of",
 			    floor(progress->prompt_read + 1e-6));
 		else
-			str_clip(text, size, "working on");
+			str_clip(text, size, phase ==
+			    DROVER_REQUEST_PHASE_READING ? "reading" :
+			    "working on");
 		if (row->prompt_tokens > 0)
-			str_add(text, size, " %s tokens",
+			str_add(text, size, " %s%s tokens",
+			    request_text_mark(row, row->prompt_tokens),
 			    FORMAT_SHORT(row->prompt_tokens, UNIT_tokens));
 		else
 			str_add(text, size, " the prompt");
@@ -208,7 +219,7 @@ draw_context(const struct ui_data *data, const struct drover_request_row *row,
 	struct table_cell cell;
 	double share;
 
-	if (progress != NULL) {
+	if (progress != NULL && progress->context > 0) {
 		used = progress->context_used;
 		size = progress->context;
 	} else if (replica != NULL) {
@@ -224,8 +235,8 @@ draw_context(const struct ui_data *data, const struct drover_request_row *row,
 		area.x += meter + 1;
 	}
 	cell_context(&cell, size);
-	grid_print(grid, area.y, area.x, ROLE_TEXT, "%.0f%% of %s", share,
-	    cell.made);
+	grid_print(grid, area.y, area.x, ROLE_TEXT, "%s%.0f%% of %s",
+	    request_text_mark(row, share), share, cell.made);
 }
 
 /* Draw a request from column x, after its model and its client. */
@@ -242,7 +253,10 @@ draw_progress(const struct ui_data *data, const struct drover_request_row *row,
 	grid_right(grid, y, x, 5, ROLE_DIM,
 	    FORMAT_AGE(request_age(row, data->now_ns) / 1000));
 	x += 7;
-	describe_progress(data, row, progress, text, sizeof(text));
+	if (request_format_wait(data, row, text, sizeof(text)))
+		is_waiting = true;
+	else
+		describe_progress(data, row, progress, text, sizeof(text));
 	if (grid->width >= WIDE) {
 		width += PHRASE_WIDTH * 3 / 4;
 		if (progress != NULL && progress->cached_tokens >= 0 &&
@@ -252,8 +266,9 @@ draw_progress(const struct ui_data *data, const struct drover_request_row *row,
 			    row->prompt_tokens));
 	}
 	grid_text(grid, y, x, is_waiting ? end - x : MIN(width, end - x),
-	    is_waiting ? ROLE_NOTICE : row->tokens > 0 ? ROLE_CURVE_4 :
-	    ROLE_TEXT, text);
+	    is_waiting ? ROLE_NOTICE :
+	    request_current_tokens(data, row) > 0 ? ROLE_CURVE_4 : ROLE_TEXT,
+	    text);
 	x += width + 1;
 	if (!is_waiting)
 		draw_context(data, row, progress, (struct panel){y, x, 1,

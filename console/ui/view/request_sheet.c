@@ -8,6 +8,7 @@
 #include "status/status.h"
 #include "store/counts.h"
 #include "text.h"
+#include "text/request_text.h"
 #include "text/request_time.h"
 #include "text/token_speed.h"
 #include "view/table_view.h"
@@ -56,22 +57,26 @@ requests_visit(const struct ui_data *data,
 struct sign
 request_sign(const struct drover_request_row *row)
 {
+	struct sign sign = sign_of(SIGN_REQUEST_STATE, row->state);
+
 	if (request_classify(row) == ENDING_FAILED)
 		return sign_of(SIGN_REQUEST_STATE, DROVER_REQUEST_STATE_FAILED);
 	if (request_classify(row) == ENDING_REJECTED)
 		return (struct sign){"rejected", GLYPH_SHUT, ROLE_WARNING};
-	return sign_of(SIGN_REQUEST_STATE, row->state);
+	if (row->state == DROVER_REQUEST_STATE_UNKNOWN)
+		sign.word = REQUEST_WORD_ENDED;
+	return sign;
 }
 
 void
 request_format_text(const struct drover_request_row *row, char *text,
     size_t size)
 {
-	str_fmt(text, size, "%s %s %s %s %s %s/%s %s %lld %s",
+	str_fmt(text, size, "%s %s %s %s %s %s/%s %s %lld %s %s",
 	    request_sign(row).word,
 	    sign_of(SIGN_REQUEST_STATE, row->state).word, row->model, row->key,
 	    row->endpoint, row->backend_node, row->backend, row->id,
-	    (long long)row->status, row->why);
+	    (long long)row->status, row->why, row->program);
 }
 
 void
@@ -105,7 +110,8 @@ request_draw_legend(struct grid *grid, int y, int x, int end)
 bool
 request_has_error(const struct drover_request_row *row)
 {
-	return request_classify(row) > ENDING_CANCELLED;
+	return request_classify(row) == ENDING_REJECTED ||
+	    request_classify(row) == ENDING_FAILED;
 }
 
 /* The row names the last backend, which could only try to resume the stream. */
@@ -157,24 +163,53 @@ static void
 show_reading(struct table_cell *cell,
     const struct drover_request_progress_row *progress)
 {
-	if (progress == NULL || !(progress->prompt_read < 100))
+	if (progress == NULL || !(progress->prompt_read < 100) ||
+	    (progress->phase != DROVER_REQUEST_PHASE_UNKNOWN &&
+	    progress->phase != DROVER_REQUEST_PHASE_READING))
 		return;
 	str_fmt(cell->made, sizeof(cell->made), "read %.0f%%+",
 	    floor(progress->prompt_read + 1e-6));
 	cell->text = cell->made;
 }
 
-static void
-fill_client(const struct drover_request_row *row,
-    const struct drover_request_progress_row *progress, struct table_cell *cell)
+void
+request_format_client(const struct drover_request_row *row, char *text,
+    size_t size)
 {
-	if (request_awaits_client(row))
-		cell_value(cell, NAN, UNIT_none);
-	else if (progress != NULL && progress->program[0] != '\0')
-		str_fmt(cell->made, sizeof(cell->made), "%s (%s)", row->key,
-		    progress->program);
+	str_fmt(text, size, row->program[0] != '\0' ? "%s (%s)" : "%s",
+	    row->key, row->program);
+}
+
+bool
+request_format_wait(const struct ui_data *data,
+    const struct drover_request_row *row, char *text, size_t size)
+{
+	const struct drover_request_progress_row *progress =
+	    request_find_progress(data, row);
+	const struct drover_request_row *other;
+	char client[TABLE_VIEW_CELL_BYTES] = "a request";
+
+	if (progress == NULL || progress->phase != DROVER_REQUEST_PHASE_WAITING)
+		return false;
+	other = request_find(data, progress->behind);
+	if (other != NULL && !request_awaits_client(other))
+		request_format_client(other, client, sizeof(client));
+	if (other == NULL && !(progress->ahead > 0))
+		str_clip(text, size, "waiting for a slot");
 	else
-		cell->text = row->key;
+		str_fmt(text, size, "waiting behind %s", client);
+	if (progress->ahead > 1)
+		str_add(text, size, " and %.0f more", progress->ahead - 1);
+	return true;
+}
+
+static void
+fill_figure(const struct drover_request_row *row, double figure, enum unit unit,
+    struct table_cell *cell)
+{
+	cell_value(cell, figure, unit);
+	str_fmt(cell->made, sizeof(cell->made), "%s%s",
+	    request_text_mark(row, figure), FORMAT_SHORT(figure, unit));
 }
 
 /* Without the time of the first token, the whole duration gives a minimum. */
@@ -185,11 +220,11 @@ fill_speed(const struct ui_data *data, const struct drover_request_row *row,
 	double least = token_speed(row->tokens,
 	    row->duration - fmax(row->wait, 0));
 
-	cell_value(cell, request_current_speed(data, row), UNIT_per_s);
+	fill_figure(row, request_current_speed(data, row), UNIT_per_s, cell);
 	if (!cell->is_trivial || request_classify(row) != ENDING_SERVED ||
 	    isnan(least))
 		return;
-	cell_value(cell, floor(least), UNIT_per_s);
+	fill_figure(row, floor(least), UNIT_per_s, cell);
 	str_add(cell->made, sizeof(cell->made), "+");
 }
 
@@ -213,6 +248,8 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 	switch ((enum request_column)column) {
 	case REQUEST_STATE:
 		cell_sign(cell, request_sign(row), state_sort_key(row, age));
+		if (request_get_phase(data, row) != NULL)
+			cell->text = request_get_phase(data, row);
 		show_reading(cell, request_find_progress(data, row));
 		break;
 	case REQUEST_AGE:
@@ -251,7 +288,11 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell->is_trivial |= data_only_backend(data) != NULL;
 		break;
 	case REQUEST_KEY:
-		fill_client(row, request_find_progress(data, row), cell);
+		if (request_awaits_client(row))
+			cell_value(cell, NAN, UNIT_none);
+		else
+			request_format_client(row, cell->made,
+			    sizeof(cell->made));
 		break;
 	case REQUEST_WAIT:
 		cell_value(cell, row->wait, UNIT_ms);
@@ -261,13 +302,14 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		    UNIT_ms);
 		break;
 	case REQUEST_TOKENS:
-		cell_value(cell, row->tokens, UNIT_tokens);
+		fill_figure(row, request_current_tokens(data, row), UNIT_tokens,
+		    cell);
 		break;
 	case REQUEST_SPEED:
 		fill_speed(data, row, cell);
 		break;
 	case REQUEST_PROMPT:
-		cell_value(cell, row->prompt_tokens, UNIT_tokens);
+		fill_figure(row, row->prompt_tokens, UNIT_tokens, cell);
 		break;
 	case REQUEST_ATTEMPTS:
 		cell_value(cell, row->attempts > 0 ? row->attempts - 1 : NAN,
@@ -284,7 +326,9 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell->role = ROLE_DIM;
 		break;
 	default:
-		fill_reason(row, cell);
+		if (!request_format_wait(data, row, cell->made,
+		    sizeof(cell->made)))
+			fill_reason(row, cell);
 	}
 }
 
@@ -305,8 +349,10 @@ fill_note(const struct drover_request_row *row, struct table_cell *cell)
 	    (request_is_direct(row) ? isnan(row->ttft) && row->tokens > 0 :
 	    !(row->attempts > 1)))
 		cell->text = "";
-	if (row->state == DROVER_REQUEST_STATE_CANCELLED) {
-		str_set(cell->brief, sizeof(cell->brief), "cancelled");
+	if (row->state == DROVER_REQUEST_STATE_CANCELLED ||
+	    row->state == DROVER_REQUEST_STATE_UNKNOWN) {
+		str_set(cell->brief, sizeof(cell->brief),
+		    request_sign(row).word);
 		if (cell->text[0] == '\0')
 			cell->text = cell->brief;
 	} else if (request_has_error(row) ? !cell->is_urgent :

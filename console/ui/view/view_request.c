@@ -8,6 +8,7 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text/request_routine.h"
+#include "text/request_text.h"
 #include "view/table_view.h"
 #include "view/view.h"
 
@@ -15,9 +16,10 @@
 #define LINE_BYTES	320
 #define CAUSE_ROWS	3
 
-enum line { LINE_STATE, LINE_PARTS, LINE_LEGEND, LINE_MODEL, LINE_CALLER,
-	LINE_CAME, LINE_WAIT, LINE_BACKEND, LINE_FIRST, LINE_TOKENS, LINE_TOOK,
-	LINE_ID, LINE_WHY, LINES };
+enum line { LINE_STATE, LINE_PHASE, LINE_PARTS, LINE_LEGEND, LINE_MODEL,
+	LINE_OPTIONS, LINE_CALLER, LINE_CAME, LINE_WAIT, LINE_BACKEND,
+	LINE_FIRST, LINE_TOKENS, LINE_FINISH, LINE_TIMES, LINE_TOOK, LINE_ID,
+	LINE_WHY, LINES };
 
 static const char *const labels[LINES] = {
 	[LINE_STATE] = "state", [LINE_PARTS] = "timing", [LINE_LEGEND] = "",
@@ -25,15 +27,18 @@ static const char *const labels[LINES] = {
 	[LINE_CALLER] = "client", [LINE_CAME] = "received", [LINE_WAIT] =
 	"waited", [LINE_BACKEND] = "backend", [LINE_WHY] = "why",
 	[LINE_FIRST] = "output", [LINE_TOKENS] = "tokens", [LINE_TOOK] =
-	"duration", [LINE_ID] = "id",
+	"duration", [LINE_ID] = "id", [LINE_PHASE] = "phase",
+	[LINE_OPTIONS] = "options", [LINE_FINISH] = "finished",
+	[LINE_TIMES] = "times",
 };
 
 static void
-add_figure(char *text, size_t size, double value, enum unit unit,
-    const char *meaning)
+add_figure(char *text, size_t size, const struct drover_request_row *row,
+    double value, enum unit unit, const char *meaning)
 {
 	if (!isnan(value))
-		str_add(text, size, "%s%s %s", *text != '\0' ? ", " : "",
+		str_add(text, size, "%s%s%s %s", *text != '\0' ? ", " : "",
+		    unit == UNIT_ms ? "" : request_text_mark(row, value),
 		    FORMAT_SHORT(value, unit), meaning);
 }
 
@@ -53,15 +58,17 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 		    row->endpoint[0] != '\0' ? " via " : "", row->endpoint);
 		break;
 	case LINE_CALLER:
-		str_clip(text, size, request_awaits_client(row) ?
-		    request_explain_client(data, row) : row->key);
+		if (request_awaits_client(row))
+			str_clip(text, size, request_explain_client(data, row));
+		else
+			request_format_client(row, text, size);
 		break;
 	case LINE_CAME:
 		str_fmt(text, size, "%s on %s", FORMAT_DATE(row->started),
 		    row->node);
 		break;
 	case LINE_WAIT:
-		add_figure(text, size, row->wait, UNIT_ms, "in the queue");
+		add_figure(text, size, row, row->wait, UNIT_ms, "in the queue");
 		break;
 	case LINE_BACKEND:
 		if (request_failed_earlier(row))
@@ -89,11 +96,29 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 			    FORMAT_SHORT(row->ttft, UNIT_ms));
 		break;
 	case LINE_TOKENS:
-		add_figure(text, size, row->prompt_tokens, UNIT_tokens,
+		add_figure(text, size, row, row->prompt_tokens, UNIT_tokens,
 		    "in the prompt");
-		add_figure(text, size, row->tokens, UNIT_tokens, "generated");
-		add_figure(text, size, request_current_speed(data, row),
+		if (row->cached_tokens > 0)
+			str_add(text, size, " (%s cached)",
+			    FORMAT_SHORT(row->cached_tokens, UNIT_tokens));
+		add_figure(text, size, row, request_current_tokens(data, row),
+		    UNIT_tokens, "generated");
+		add_figure(text, size, row, request_current_speed(data, row),
 		    UNIT_per_s, "per second");
+		break;
+	case LINE_PHASE:
+		if (!request_format_wait(data, row, text, size) &&
+		    request_get_phase(data, row) != NULL)
+			str_clip(text, size, request_get_phase(data, row));
+		break;
+	case LINE_OPTIONS:
+		request_text_options(text, size, row);
+		break;
+	case LINE_FINISH:
+		request_text_finish(text, size, row);
+		break;
+	case LINE_TIMES:
+		request_text_times(text, size, row);
 		break;
 	case LINE_TOOK:
 		str_fmt(text, size, "%s%s", FORMAT_SHORT(request_is_over(row) ?

@@ -11,6 +11,7 @@
 #include "text.h"
 #include "text/capture_text.h"
 #include "text/request_ending.h"
+#include "text/request_text.h"
 #include "text/request_time.h"
 #include "view/table_view.h"
 #include "view/view.h"
@@ -113,6 +114,7 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	const struct drover_request_row *row =
 	    data_row(data, DROVER_TABLE_REQUEST, item->index);
 	char title[256], cause[DELAY_TEXT_BYTES] = "";
+	double tokens = request_current_tokens(data, row);
 	int end = y + DETAIL_ROWS;
 
 	str_fmt(title, sizeof(title), "%s  %s", row->id, row->model);
@@ -136,11 +138,13 @@ draw_detail(const struct ui_data *data, const struct item *item,
 	    request_is_capturable(data, row))
 		grid_print(grid, y++, 0, ROLE_DIM, "to see it sooner, run on "
 		    "%s: " CAPTURE_COMMAND, row->backend_node);
-	if (y < end && row->tokens > 0)
+	if (y < end && tokens > 0)
 		grid_print(grid, y, 0, ROLE_DIM,
-		    "%s tokens in the prompt, %s generated",
+		    "%s%s tokens in the prompt, %s%s generated",
+		    request_text_mark(row, row->prompt_tokens),
 		    FORMAT_SHORT(row->prompt_tokens, UNIT_tokens),
-		    FORMAT_SHORT(row->tokens, UNIT_tokens));
+		    request_text_mark(row, tokens),
+		    FORMAT_SHORT(tokens, UNIT_tokens));
 }
 
 static void

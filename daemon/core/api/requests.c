@@ -263,14 +263,17 @@ finish_search(struct gather *gather)
 	struct api_exchange *exchange = gather->exchange;
 	struct history_search *search = gather->context;
 	struct json_writer text = { 0 };
+	int error;
 
 	if (gather->api->stopping) {
 		exchange_refuse(exchange, REPLY_STARTING, "");
 	} else if (resource_have_view(exchange)) {
 		request_list_trim(&search->list, search->query.limit);
 		request_list_write(&search->list, &text);
+		error = resource_add_progress(exchange, &text);
 		resource_rows(exchange, json_pack("{s:o}", "missing",
-		    list_missing(gather)), &text, text.failed ? -ENOMEM : 0);
+		    list_missing(gather)), &text,
+		    text.failed ? -ENOMEM : error);
 	}
 	request_list_free(&search->list);
 }

@@ -113,6 +113,13 @@ resource_asked_node(struct api_exchange *exchange, char node[ROUTE_NAME_BYTES])
 	return resource_have_view(exchange);
 }
 
+int
+resource_add_progress(struct api_exchange *exchange, struct json_writer *rows)
+{
+	return add_table(exchange, rows, ",", "progress", "request_progress",
+	    NULL);
+}
+
 /*
  * Respond with the rows of a segment table, filtered by the query's node
  * parameter.  The resource and its member are named by the table's plural.
@@ -132,6 +139,8 @@ resource_table(struct api_exchange *exchange)
 	    member);
 	error = add_table(exchange, &rows, ",", member, table,
 	    node[0] != '\0' ? node : NULL);
+	if (error >= 0 && strcmp(table, "request") == 0)
+		error = resource_add_progress(exchange, &rows);
 	resource_rows(exchange, json_object(), &rows, error);
 }
 

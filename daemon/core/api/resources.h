@@ -39,6 +39,9 @@ bool	resource_asked_node(struct api_exchange *exchange,
  */
 void	resource_rows(struct api_exchange *exchange, json_t *body,
 	    struct json_writer *rows, int error);
+/* Append the member "progress".  Returns its rows or a negative errno. */
+int	resource_add_progress(struct api_exchange *exchange,
+	    struct json_writer *rows);
 /* Return the shared state, or NULL after refusing the request (shared.c). */
 const struct cluster_state *resource_state(struct api_exchange *exchange);
 /* Add age_ms, because a follower may lag behind the leader (shared.c). */

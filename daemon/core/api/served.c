@@ -115,6 +115,9 @@ answer_id(struct api_exchange *exchange, const char *member, const char *table,
 	if (found > 0 && related_table != NULL)
 		found = add_named(exchange, &rows, related_member,
 		    related_table, "id", NULL);
+	if (found >= 0 && strcmp(table, "request") == 0)
+		found = add_named(exchange, &rows, "progress",
+		    "request_progress", "id", NULL);
 	resource_rows(exchange, json_object(), &rows, found);
 	return true;
 }

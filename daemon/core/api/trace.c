@@ -13,6 +13,7 @@
 #include "core/api/server.h"
 #include "lib/json_get.h"
 #include "shm/sigbus.h"
+#include "store/request_json.h"
 #include "store/usage_requests.h"
 #include "text/utc.h"
 
@@ -85,13 +86,10 @@ on_work(void *context)
 	char previous[sizeof(search->path) + 4];
 
 	search->line = trace_line(search->path, search->id);
-	if (search->line != NULL)
-		return;
 	str_setf(previous, sizeof(previous), "%s.1", search->path);
-	search->line = trace_line(previous, search->id);
 	if (search->line == NULL)
-		(void)usage_requests_read(&search->db, &search->query,
-		    &search->stored);
+		search->line = trace_line(previous, search->id);
+	(void)usage_requests_read(&search->db, &search->query, &search->stored);
 }
 
 /* Rename access log fields to the column names of the request table. */
@@ -141,6 +139,26 @@ reply_stored(struct api_exchange *exchange, const struct request_list *stored)
 	json_writer_free(&text);
 }
 
+/* The history has columns that the access log lacks, but may skip a request. */
+static json_t *
+add_stored_columns(json_t *row, const struct request_list *stored)
+{
+	struct json_writer text = { 0 };
+	json_t *columns;
+
+	if (stored->count == 0 || stored->items[0].row.started / NS_PER_MS !=
+	    json_get_integer(row, "started") / NS_PER_MS)
+		return row;
+	request_json_write(&text, &stored->items[0].row, true);
+	json_writer_text(&text, "}");
+	columns = text.failed ? NULL : json_loadb(text.bytes, text.length, 0,
+	    NULL);
+	json_object_update_missing(row, columns);
+	json_decref(columns);
+	json_writer_free(&text);
+	return row;
+}
+
 static void
 on_done(void *context, bool ran)
 {
@@ -156,7 +174,7 @@ on_done(void *context, bool ran)
 		exchange_free(exchange);
 	} else if (!ran) {
 		exchange_refuse(exchange, REPLY_STARTING, "");
-	} else if (search->stored.count > 0) {
+	} else if (entry == NULL && search->stored.count > 0) {
 		reply_stored(exchange, &search->stored);
 	} else if (entry == NULL) {
 		exchange_refuse(exchange, REPLY_NO_REQUEST,
@@ -165,7 +183,8 @@ on_done(void *context, bool ran)
 	} else {
 		trace_own_node(exchange, node);
 		exchange_reply(exchange, REPLY_OK, json_pack("{s:[o]}",
-		    "requests", row_of(entry, node)));
+		    "requests", add_stored_columns(row_of(entry, node),
+		    &search->stored)));
 	}
 	request_list_free(&search->stored);
 	free(search->line);

@@ -47,10 +47,20 @@ send "$(router_of n1)" absent 1000
 all="($direct | length == 21) and ($routed | length == 1003)"
 await 'all requests to be listed' lists n2 "$all and .missing == []"
 id=$(ctl n1 -j requests --failed -n n2 | jq -er '.requests[].id')
+lists n2 "$routed | map(select(.status == 200)) | length == 3 and
+    all(.estimated == \"no\" and .program == \"curl\")" ||
+    fail 'exact counts are marked, or the program is missing'
+served=$(ctl n1 -j requests -l 0 |
+    jq -er "$routed | map(select(.status == 200))[0].id")
+await 'the stored options in a trace from the access log' \
+    output_has 'options .*at most 2 tokens' ctl n1 trace "$served"
 
 curl -sN "$(router_of n1)/api/generate" -H 'X-Request-Id: cut' -d '{"model":
     "m", "prompt": "a", "options": {"num_predict": 900000}}' >/dev/null &
 await 'the stream to run' has n1 requests 'any(.requests[]; .id == "cut")'
+has n1 requests '(.progress | type == "array") and
+    any(.requests[]; .id == "cut" and .estimated == "yes")' ||
+    fail "a running stream's estimates are not marked"
 kill -KILL "$(pgrep -P "$(pid_of_node n1)" -x drover-router)"
 await 'the stream to be reported' output_has 'request/cut' ctl n1 events
 

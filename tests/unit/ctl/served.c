@@ -422,7 +422,53 @@ restore_keeps_the_removal_of_a_voter(void)
 	json_decref(kept);
 }
 
+static void
+trace_has_the_whole_record(void)
+{
+	CU_ASSERT_STRING_EQUAL(printed(list_request, "{\"requests\":[{"
+	    "\"id\":\"n1-d1\",\"state\":\"unknown\",\"status\":200,"
+	    "\"model\":\"tiny\",\"node\":\"n1\",\"key\":\"10.0.0.7\","
+	    "\"started\":1795219921000000000,\"program\":\"editor\","
+	    "\"backend\":\"ollama\",\"backend_node\":\"n1\",\"attempts\":null,"
+	    "\"tokens\":8,\"prompt_tokens\":917,\"estimated\":\"yes\","
+	    "\"asked_tokens\":8,\"asked_context\":4096,\"tools\":\"yes\","
+	    "\"load_time\":2000,\"prompt_time\":700,\"generation_time\":300,"
+	    "\"finish\":\"limit\",\"empty\":\"yes\",\"concurrent\":\"yes\","
+	    "\"duration\":3000}]}"),
+	    "The request ended after 3.0 s, but its result is unknown.\n"
+	    "n1-d1  ended, HTTP 200\n"
+	    "  request   for tiny\n"
+	    "  options   at most 8 tokens, context of 4096 tokens, tools\n"
+	    "  received  2026-11-21T00:12:01Z on n1, from 10.0.0.7 (editor)\n"
+	    "  backend   n1/ollama, without the router\n"
+	    "  tokens    ~8 generated, ~917 in the prompt\n"
+	    "  finished  at the token limit, without any text or tool call\n"
+	    "  times     2.00 s loading, 700 ms reading the prompt, 300 ms "
+	    "writing, alongside other requests\n"
+	    "  duration  3.00 s\n");
+}
+
+static void
+list_has_progress_and_plain_numbers(void)
+{
+	CU_ASSERT_STRING_EQUAL(printed(list_requests, "{\"requests\":["
+	    "{\"id\":\"a\",\"state\":\"running\",\"tokens\":2},"
+	    "{\"id\":\"b\",\"state\":\"running\",\"estimated\":\"no\"},"
+	    "{\"id\":\"a\",\"state\":\"unknown\",\"tokens\":8,"
+	    "\"estimated\":\"yes\"}],\"progress\":["
+	    "{\"id\":\"a\",\"phase\":\"writing\",\"tokens\":321},"
+	    "{\"id\":\"b\",\"phase\":\"waiting\",\"behind\":\"a\","
+	    "\"ahead\":1}]}"),
+	    "id  state    ahead  tokens  estimated  phase    behind\n"
+	    "a   running      -     321  -          writing  -\n"
+	    "b   running      1       -  -          waiting  a\n"
+	    "a   unknown      -       8  yes        -        -\n");
+}
+
 static const struct suite_test tests[] = {
+	{ "a list has progress, and plain numbers",
+	    list_has_progress_and_plain_numbers },
+	{ "a trace has the whole record", trace_has_the_whole_record },
 	{ "a restore keeps the removal of a voter",
 	    restore_keeps_the_removal_of_a_voter },
 	{ "small estimates keep their digits",

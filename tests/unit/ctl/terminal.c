@@ -179,7 +179,18 @@ future_time_has_its_year(void)
 	    when_format_bare(date, when_local, "%F", until_s)));
 }
 
+static void
+estimates_and_unknown_results_are_marked(void)
+{
+	CU_ASSERT_STRING_EQUAL(print_on_terminal(80, VERB_REQUESTS,
+	    "{\"requests\":[{\"id\":\"a\",\"state\":\"unknown\",\"tokens\":8,"
+	    "\"estimated\":\"yes\"}]}"), "id  state  tokens\n"
+	    "a   ended      ~8\n");
+}
+
 static const struct suite_test tests[] = {
+	{ "estimates and unknown results are marked",
+	    estimates_and_unknown_results_are_marked },
 	{ "a future time has its year",
 	    future_time_has_its_year },
 	{ "a plan's summary omits the routing", plan_summary_omits_routing },

@@ -355,7 +355,7 @@ the_header_counts_requests_without_a_fault(void)
 	add_direct(DROVER_REQUEST_STATE_CANCELLED, 499);
 	add_direct(DROVER_REQUEST_STATE_UNKNOWN, 500);
 	draw();
-	SEE("errors 0%  rejected 3  unknown 1  ");
+	SEE("errors 0%  rejected 3  ended 1  ");
 	SEE("The request was rejected with HTTP 403");
 	stage_close(&stage);
 }
