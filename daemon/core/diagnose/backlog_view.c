@@ -4,6 +4,7 @@
 
 #include "core/sample/run_time.h"
 #include "replica/model_name.h"
+#include "text/request_routine.h"
 
 /* Clients that time out together empty the queue for less than this time. */
 #define EARLIER_NS	(5 * NS_PER_S)
@@ -44,7 +45,8 @@ was_waiting(const struct drover_request_row *row,
 		return backlog_view_is_on(row, core->name, status);
 	case DROVER_REQUEST_STATE_CANCELLED:
 		return request_end_ns(row) > at_ns &&
-		    is_for_own_model(row, view->oldest, status);
+		    (backlog_view_is_on(row, core->name, status) ||
+		    is_for_own_model(row, view->oldest, status));
 	default:
 		return false;
 	}
@@ -62,17 +64,18 @@ count_waiting(struct backlog_view *view, const struct core_services *core,
 	const char *candidate = "";
 	int64_t lead = 0, sent = 0, waiting = 0;
 
-	ROUTER_READER_EACH(row, core->router, REQUEST) {
+	ROUTER_ROWS_EACH_REQUEST(row, core->router) {
 		if (!was_waiting(row, view, core, status, at_ns))
 			continue;
 		waiting++;
+		view->has_routed |= !request_is_direct(row);
 		if (lead == 0)
 			candidate = row->key;
 		lead += strcmp(row->key, candidate) == 0 ? 1 : -1;
 	}
 	if (waiting <= view->waiting)
 		return;
-	ROUTER_READER_EACH(row, core->router, REQUEST)
+	ROUTER_ROWS_EACH_REQUEST(row, core->router)
 		sent += strcmp(row->key, candidate) == 0 &&
 		    was_waiting(row, view, core, status, at_ns);
 	view->waiting = waiting;
@@ -88,7 +91,7 @@ measure_run_s(const struct core_services *core,
 	const struct drover_request_row *row;
 	double wait_ms = 0;
 
-	ROUTER_READER_EACH(row, core->router, REQUEST)
+	ROUTER_ROWS_EACH_REQUEST(row, core->router)
 		if (backlog_view_is_on(row, core->name, status))
 			wait_ms = fmax(wait_ms, run_time_wait_ms(request, row));
 	return ((end_ns - run_time_sent_ns(request)) / NS_PER_MS -
@@ -102,7 +105,7 @@ backlog_view_of(const struct core_services *core,
 	const struct drover_request_row *row, *previous = NULL;
 	struct backlog_view view = { .sender = "" };
 
-	ROUTER_READER_EACH(row, core->router, REQUEST) {
+	ROUTER_ROWS_EACH_REQUEST(row, core->router) {
 		if (!backlog_view_is_on(row, core->name, status))
 			continue;
 		if (row->state == DROVER_REQUEST_STATE_RUNNING &&
@@ -118,6 +121,7 @@ backlog_view_of(const struct core_services *core,
 	count_waiting(&view, core, status, core->sample->wall_ns - EARLIER_NS);
 	if (view.oldest == NULL)
 		return view;
+	view.has_routed |= !request_is_direct(view.oldest);
 	view.oldest_s = measure_run_s(core, status, view.oldest,
 	    core->sample->wall_ns);
 	if (previous != NULL)

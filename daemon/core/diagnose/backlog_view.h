@@ -4,7 +4,7 @@
 
 #include "core/module.h"
 
-/* The pointers refer to the router's rows, and last until the next sample. */
+/* The pointers refer to rows of requests, and last until the next sample. */
 struct backlog_view {
 	/* The oldest request in the server, or NULL. */
 	const struct drover_request_row *oldest;
@@ -15,6 +15,8 @@ struct backlog_view {
 	/* The caller who has sent most of them, or "", and how many. */
 	const char	*sender;
 	int64_t		 sent;
+	/* The oldest request or a waiting one came through the router. */
+	bool		 has_routed;
 };
 
 struct backlog_view backlog_view_of(const struct core_services *core,

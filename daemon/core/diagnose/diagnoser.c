@@ -3,6 +3,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "core/diagnose/backlog_view.h"
 #include "core/diagnose/job.h"
 #include "core/faults/faults_parts.h"
 #include "core/machine/self_check.h"
@@ -117,10 +118,11 @@ find_subject(const struct core_services *core,
 }
 
 static bool
-is_idle(const struct backend_status *status)
+is_idle(const struct core_services *core, const struct backend_status *status)
 {
 	return status->state == DROVER_BACKEND_STATE_UP &&
-	    !(status->routed > 0);
+	    !(status->routed > 0) &&
+	    backlog_view_of(core, status).oldest == NULL;
 }
 
 /* These causes can be observed only while the server has a request. */
@@ -241,7 +243,7 @@ start_checks(struct diagnosis_job *job, const struct finding_subject *subject)
 	    subject->row != NULL && (subject->row->flags & FINDING_LOGGED) != 0;
 	job->is_outdated = false;
 	job->state = status->state;
-	job->was_idle = is_idle(status);
+	job->was_idle = is_idle(diagnoser->core, status);
 	job->sent_ms = uv_now(diagnoser->core->loop);
 	job->is_running = true;
 	diagnoser->running++;
@@ -359,7 +361,7 @@ schedule_checks(struct diagnosis_job *job,
 	if (job->state != status->state)
 		job->delay_ms = 0;
 	if (job->state != status->state ||
-	    (job->was_idle && status->routed > 0 &&
+	    (job->was_idle && !is_idle(subject->core, status) &&
 	    job->diagnosis.cause == DIAGNOSIS_UNKNOWN))
 		job->due_ms = MIN(job->due_ms, job->sent_ms + DELAY_MIN_MS);
 	watch_restart(job, status);

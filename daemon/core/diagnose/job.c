@@ -8,6 +8,7 @@
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
+#include "text/request_routine.h"
 #include "text/stored/legacy_text.h"
 #include "text/text.h"
 
@@ -152,7 +153,9 @@ add_error(json_t *request, const struct diagnosis_job *job,
 	if (row == NULL)
 		return;
 	observe_name_recipient(recipient, row);
-	if ((row->flags & FINDING_LOGGED) != 0) {
+	/* A client that gives up leaves no error to be found in the log. */
+	if ((row->flags & FINDING_LOGGED) != 0 && (row->flags &
+	    (FINDING_TIMEOUTS | FINDING_AMBIGUOUS)) != FINDING_TIMEOUTS) {
 		set_text(request, "recipient", recipient);
 		json_object_set_new(request, "logged_failures", json_true());
 		if (json_object_get(request, "error") == NULL)
@@ -165,19 +168,31 @@ add_error(json_t *request, const struct diagnosis_job *job,
 	set_text(request, "recipient", recipient);
 }
 
+/* A log names a client only when its request ends. */
+static const char *
+name_caller(const char *key)
+{
+	return strcmp(key, REQUEST_UNKNOWN_CLIENT) == 0 ? "a direct client" :
+	    key;
+}
+
 static void
 add_backlog(json_t *request, const struct core_services *core,
     const struct backend_status *status)
 {
 	struct backlog_view view = backlog_view_of(core, status);
 
-	set_text(request, "sender", view.sender);
+	set_text(request, "sender", name_caller(view.sender));
+	json_object_set_new(request, "only_direct",
+	    json_boolean(!view.has_routed));
 	json_object_set_new(request, "waiting", json_integer(view.waiting));
 	json_object_set_new(request, "sent", json_integer(view.sent));
 	if (view.oldest == NULL)
 		return;
 	set_text(request, "request", view.oldest->id);
-	set_text(request, "caller", view.oldest->key);
+	set_text(request, "caller", name_caller(view.oldest->key));
+	json_object_set_new(request, "request_is_direct",
+	    json_boolean(request_is_direct(view.oldest)));
 	json_object_update_new(request, json_pack("{s:I, s:I, s:I}",
 	    "request_s", (json_int_t)view.oldest_s,
 	    "request_tokens", (json_int_t)fmax(view.oldest->tokens, 0),

@@ -131,6 +131,15 @@ bool	router_is_overloaded(const struct router_reader *reader);
 struct drover_request_row;
 
 /*
+ * Return the next of the routed and direct requests, or NULL after the last.
+ * The cursor starts at 0.
+ */
+const struct drover_request_row *router_rows_next(
+	    const struct router_reader *reader, size_t *cursor);
+#define ROUTER_ROWS_EACH_REQUEST(row, reader)				\
+	for (size_t row##_at = 0;					\
+	    ((row) = router_rows_next(reader, &row##_at)) != NULL;)
+/*
  * Add the router's rows to this node's tables, an array of DROVER_TABLES, in a
  * cluster of the given size.  In each table other than the requests, a node
  * gets at least an equal share of the rows, and more if the published tables

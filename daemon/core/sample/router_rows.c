@@ -54,9 +54,8 @@ is_among(const struct drover_request_row *request,
 	return false;
 }
 
-/* The direct requests follow the router's.  Returns NULL after the last. */
-static const struct drover_request_row *
-get_request(const struct router_reader *reader, size_t *cursor)
+const struct drover_request_row *
+router_rows_next(const struct router_reader *reader, size_t *cursor)
 {
 	size_t skipped = reader->tables[ROUTER_TABLE_REQUEST].count;
 	const struct drover_request_row *row;
@@ -85,7 +84,7 @@ find_next_request(const struct router_reader *reader, enum kind kind,
 	const struct drover_request_row *request, *next = NULL;
 	size_t cursor = 0;
 
-	while ((request = get_request(reader, &cursor)) != NULL)
+	while ((request = router_rows_next(reader, &cursor)) != NULL)
 		if (request->passed_by[0] == '\0' &&
 		    kind_of(request) == kind && (next == NULL ||
 		    goes_first(kind, request, next)) &&

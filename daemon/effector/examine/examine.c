@@ -69,6 +69,8 @@ examine_parse_request(const json_t *object)
 		.caller = json_get_text(object, "caller"),
 		.request_s = json_get_integer(object, "request_s"),
 		.request_tokens = json_get_integer(object, "request_tokens"),
+		.request_is_direct = json_get_flag(object, "request_is_direct"),
+		.has_only_direct = json_get_flag(object, "only_direct"),
 		.waiting = json_get_integer(object, "waiting"),
 		.sender = json_get_text(object, "sender"),
 		.sent = json_get_integer(object, "sent"),

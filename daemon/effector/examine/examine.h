@@ -100,10 +100,12 @@ struct symptoms {
 	const char	*known_error;
 	/* Who receives that error, such as "app (curl) gets ", or "". */
 	const char	*recipient;
-	/* The oldest request that the router has in the server, or "". */
+	/* The oldest request that is known to be in the server, or "". */
 	const char	*request;
 	const char	*caller;
 	int64_t		 request_s, request_tokens;
+	/* That request bypasses the router, and so do all that wait. */
+	bool		 request_is_direct, has_only_direct;
 	/* The number of later requests that have had no output. */
 	int64_t		 waiting;
 	/* If "sent" is not 0, this caller has sent that many of them. */

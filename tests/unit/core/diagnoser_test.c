@@ -9,6 +9,7 @@
 #include "core/publish/publish.h"
 #include "core/publish/row_text.h"
 #include "core/replicas/sources.h"
+#include "core/sample/direct_counts.h"
 #include "effector/diagnosis_json.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -511,7 +512,41 @@ a_holder_is_measured_against_one_gpu(void)
 	local_entry.has_command = false;
 }
 
+static void
+direct_response_can_hold_the_slot(void)
+{
+	static struct direct_counts direct = { .node = "n1" };
+	struct direct_traffic traffic = { 0 };
+	struct request_report report = { .path = "", .id = 1, .started_ns = 1,
+		.output_tokens = 900, .generation_ms = NAN };
+
+	direct_counts_add_running(&direct, &traffic, "ollama", &report);
+	report = (struct request_report){ .path = "", .id = 2, .started_ns = 2,
+		.client = "10.0.0.7" };
+	direct_counts_add_running(&direct, &traffic, "ollama", &report);
+	router.direct = &direct;
+	sample.wall_ns = 60 * NS_PER_S + NS_PER_MS;
+	self_check.reported.rows[0] = (struct finding_row){ .node = "n1",
+		.class = FAULT_REQUESTS_FAILING, .backend = "ollama",
+		.flags = FINDING_LOGGED | FINDING_TIMEOUTS };
+	self_check.reported.count = 1;
+	open_fault(FAULT_REQUESTS_FAILING, NULL, 0);
+	self_check.reported.count = 0;
+	router.direct = NULL;
+	/* That flag would make the effector skip the running requests. */
+	CU_ASSERT_FALSE(json_get_flag(asked, "logged_failures"));
+	CU_ASSERT_STRING_EQUAL(json_get_text(asked, "caller"),
+	    "a direct client");
+	CU_ASSERT_EQUAL(json_get_integer(asked, "request_s"), 60);
+	CU_ASSERT_EQUAL(json_get_integer(asked, "request_tokens"), 900);
+	CU_ASSERT_EQUAL(json_get_integer(asked, "waiting"), 1);
+	CU_ASSERT(json_get_flag(asked, "only_direct"));
+	direct_counts_free(&direct);
+}
+
 static const struct suite_test tests[] = {
+	{ "a direct response can hold the slot",
+	    direct_response_can_hold_the_slot },
 	{ "the parts in an old row are unpacked", packed_parts_are_unpacked },
 	{ "a holder is measured against one GPU",
 	    a_holder_is_measured_against_one_gpu },

@@ -16,6 +16,13 @@
 /* In a backlog, a long request runs this many times longer than the last. */
 #define LONG_FACTOR	4
 
+/* Routed output proves that no direct client holds the slot. */
+static bool
+has_routed_output(const struct symptoms *symptoms)
+{
+	return symptoms->request_tokens > 0 && !symptoms->request_is_direct;
+}
+
 static void
 add_oldest(struct examination *exam, bool is_cause)
 {
@@ -48,7 +55,8 @@ add_direct_client(struct examination *exam, pid_t client, bool is_cause)
 
 	/* Unless a routed request waits, the queue may be the client's own. */
 	if (exam->symptoms.class == FAULT_CAP_SATURATED &&
-	    exam->symptoms.waiting == 0 && exam->symptoms.request_s == 0)
+	    (exam->symptoms.has_only_direct ||
+	    (exam->symptoms.waiting == 0 && exam->symptoms.request_s == 0)))
 		clue->cause = DIAGNOSIS_OVERLOAD;
 	APPEND(clue->text, "%s %s", PROCESS_NAME(client), is_cause ?
 	    "keeps the server busy with requests that bypass the router" :
@@ -70,7 +78,7 @@ check_stalled_client(struct examination *exam)
 		return false;
 	clue = clue_add(exam, DIAGNOSIS_REQUEST,
 	    exam->cpus_used < BUSY_CPUS &&
-	    exam->symptoms.request_tokens == 0 ?
+	    !has_routed_output(&exam->symptoms) ?
 	    CLUE_LIKELY : CLUE_CONTEXT, 0);
 	APPEND(clue->text, "%s bypasses the router, and has stopped reading "
 	    "its response", PROCESS_NAME(client));
@@ -149,6 +157,9 @@ check_requests(struct examination *exam)
 	    (symptoms->request_tokens > 0 || exam->cpus_used >= BUSY_CPUS);
 	bool has_backlog = is_occupied &&
 	    symptoms->waiting >= OVERLOAD_REQUESTS;
+	bool is_blocked = is_occupied &&
+	    symptoms->request_s >= LONG_REQUEST_S &&
+	    is_oldest_blocking(symptoms, has_backlog);
 	pid_t client;
 
 	if (exam->server == 0 || !examine_is_stalled(exam))
@@ -158,15 +169,16 @@ check_requests(struct examination *exam)
 	    symptoms->state == DROVER_BACKEND_STATE_UP)
 		add_lost_slot(exam);
 	client = network_find_direct_client(exam);
+	/* Any connected client may be a victim of the oldest request. */
 	if (client != 0)
 		add_direct_client(exam, client, is_active &&
-		    symptoms->request_tokens == 0);
+		    !has_routed_output(symptoms) &&
+		    !(is_blocked && symptoms->request_tokens > 0));
 	if (is_active && !has_backlog && symptoms->has_long_prompts &&
 	    symptoms->request_tokens == 0)
 		add_long_prompts(exam);
 	if (symptoms->request_s >= LONG_REQUEST_S)
-		add_oldest(exam, is_occupied &&
-		    is_oldest_blocking(symptoms, has_backlog));
+		add_oldest(exam, is_blocked);
 	if (has_backlog)
 		add_backlog(exam);
 	return true;

@@ -325,6 +325,21 @@ direct_client_is_found(void)
 	exam.symptoms.waiting = 0;
 	CU_ASSERT_TRUE(check_requests(&exam));
 	CU_ASSERT_EQUAL(exam.clues[0].cause, DIAGNOSIS_OVERLOAD);
+	/* That also holds if the batch's requests are listed. */
+	exam.symptoms.request_is_direct = exam.symptoms.has_only_direct = true;
+	exam.symptoms.waiting = exam.symptoms.request_s = 2;
+	exam.symptoms.request_tokens = 900;
+	exam.clue_count = 0;
+	CU_ASSERT_TRUE(check_requests(&exam));
+	CU_ASSERT_EQUAL(exam.clues[0].cause, DIAGNOSIS_OVERLOAD);
+	CU_ASSERT_EQUAL(exam.clues[0].weight, CLUE_STRONG);
+	/* A client that waits behind an endless response is not blamed. */
+	exam.symptoms.request_s = 60;
+	exam.symptoms.request = exam.symptoms.caller = "a";
+	exam.clue_count = 0;
+	CU_ASSERT_TRUE(check_requests(&exam));
+	CU_ASSERT_EQUAL(exam.clues[0].weight, CLUE_CONTEXT);
+	CU_ASSERT_EQUAL(exam.clues[1].weight, CLUE_LIKELY);
 	exam.occupant.holder = getpid();
 	CU_ASSERT_EQUAL(network_find_direct_client(&exam), 0);
 	exam.occupant.holder = 0;
