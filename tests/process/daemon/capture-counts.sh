@@ -104,7 +104,8 @@ await 'a routed response of llama-server' complete_at "$router" small
 post "$ollama/api/chat" '{"model": "absent", "messages": []}'
 post "$ollama/v2/chat" '{"model": "tiny"}'
 await 'the mistakes' shows request 'any(.model == "absent" and
-    (.why | test("not found.*notes"))) and any(.endpoint == "/v2/chat")'
+    .program == "notes" and (.why | test("not found"))) and
+    any(.endpoint == "/v2/chat")'
 await 'the first requests' counted . 5
 if ! counted ^tiny 2 || ! counted ^second 1 || ! counted ^small 1; then
 	fail 'a request has the wrong model'
@@ -123,7 +124,7 @@ await 'a running request' shows request 'any(.state == "running" and
 shows request_progress 'any(.program == "editor")' || fail 'it has no program'
 kill "$last"
 await 'its cancellation' shows request 'any(.state == "cancelled" and
-    (.why | test("editor")))'
+    .program == "editor")'
 # shellcheck disable=SC2086
 kill -CONT $runners
 

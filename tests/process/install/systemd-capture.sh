@@ -49,7 +49,7 @@ check_request() {
 	    -d '{"model": "tiny", "prompt": "private-prompt",
 	    "options": {"num_predict": 3}}' | finds '"done":true'
 	await "the request of $1" has n1 requests ".requests | any(
-	    (.why // \"\" | contains(\"$1\")) and (.model | test(\"^tiny\")) and
+	    .program == \"$1\" and (.model | test(\"^tiny\")) and
 	    .status == 200 and .tokens == 3)"
 }
 
