@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "config/backend_kind.h"
+#include "core/diagnose/backlog_view.h"
 #include "core/publish/row_text.h"
 #include "errors/known_error.h"
 #include "lib/secret.h"
@@ -17,6 +18,8 @@
 
 /* A smaller context is unlikely to be what exhausts the memory. */
 #define LARGE_CONTEXT	8192
+/* A shorter response is no reason for the timeouts of other clients. */
+#define LONG_REQUEST_S	45
 
 #define ADD(text, ...)	str_add(text, sizeof(text), __VA_ARGS__)
 #define SET(text, from)	set_text(text, sizeof(text), from)
@@ -245,9 +248,30 @@ observe_failures(const struct finding_subject *subject, struct diagnosis *found)
 		explain_error(subject->row, found);
 }
 
-static void
-explain_timeouts(const struct finding_row *row, struct diagnosis *found)
+/* The text has no figures, because each change of it is published. */
+static bool
+name_long_request(const struct finding_subject *subject,
+    struct diagnosis *found)
 {
+	struct backlog_view view;
+
+	if (subject->status == NULL || subject->row->status == 200)
+		return false;
+	view = backlog_view_of(subject->core, subject->status);
+	if (view.oldest == NULL || !(view.oldest->tokens > 0) ||
+	    view.oldest_s < LONG_REQUEST_S || view.oldest_s * MS_PER_S <
+	    (int64_t)uv_now(subject->core->loop) - subject->row->last)
+		return false;
+	ADD(found->explanation, ", while a long request occupies the server");
+	ADD(found->advice, "stop the client of request %s, or give the server "
+	    "more slots", view.oldest->id);
+	return true;
+}
+
+static void
+explain_timeouts(const struct finding_subject *subject, struct diagnosis *found)
+{
+	const struct finding_row *row = subject->row;
 	char client[sizeof(row->client)];
 
 	SET(client, row->client);
@@ -264,6 +288,8 @@ explain_timeouts(const struct finding_row *row, struct diagnosis *found)
 	found->cause = DIAGNOSIS_TIMEOUT;
 	ADD(found->explanation, "%s gives up before it gets a response",
 	    client[0] != '\0' ? CLIP(client, 46) : "a client");
+	if (name_long_request(subject, found))
+		return;
 	if ((row->flags & FINDING_LONG_PROMPTS) == 0) {
 		COPY(found->advice, "raise the client's timeout, or find the "
 		    "delay in droverctl requests");
@@ -284,7 +310,7 @@ observe_rejections(const struct finding_subject *subject,
 	if (subject->row == NULL)
 		return;
 	if ((subject->row->flags & FINDING_TIMEOUTS) != 0)
-		explain_timeouts(subject->row, found);
+		explain_timeouts(subject, found);
 	else
 		explain_error(subject->row, found);
 }

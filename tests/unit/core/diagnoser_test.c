@@ -531,8 +531,6 @@ direct_response_can_hold_the_slot(void)
 		.flags = FINDING_LOGGED | FINDING_TIMEOUTS };
 	self_check.reported.count = 1;
 	open_fault(FAULT_REQUESTS_FAILING, NULL, 0);
-	self_check.reported.count = 0;
-	router.direct = NULL;
 	/* That flag would make the effector skip the running requests. */
 	CU_ASSERT_FALSE(json_get_flag(asked, "logged_failures"));
 	CU_ASSERT_STRING_EQUAL(json_get_text(asked, "caller"),
@@ -541,6 +539,18 @@ direct_response_can_hold_the_slot(void)
 	CU_ASSERT_EQUAL(json_get_integer(asked, "request_tokens"), 900);
 	CU_ASSERT_EQUAL(json_get_integer(asked, "waiting"), 1);
 	CU_ASSERT(json_get_flag(asked, "only_direct"));
+
+	/* One client's timeouts are explained without the effector. */
+	self_check.reported.rows[0].class = FAULT_REQUESTS_REJECTED;
+	self_check.reported.rows[0].last = (int64_t)loop.time + 50000;
+	open_fault(FAULT_REQUESTS_REJECTED, NULL, 0);
+	HAS(finding.diagnosis.explanation, "a long request occupies");
+	HAS(finding.diagnosis.advice, direct.running[0].row.id);
+	/* A request that started after the last timeout did not cause it. */
+	run_minutes(1);
+	CU_ASSERT_PTR_NULL(strstr(finding.diagnosis.explanation, "long"));
+	self_check.reported.count = 0;
+	router.direct = NULL;
 	direct_counts_free(&direct);
 }
 
