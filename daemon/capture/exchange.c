@@ -212,11 +212,11 @@ parse_body(struct exchange *exchange)
 	} else {
 		if (!multipart_is_form(type))
 			exchange->demand = token_charge_demand(&fields);
-		record->asked_tokens = exchange->demand.limit;
-		record->has_tools = fields.has_tools;
+		record->asked.tokens = exchange->demand.limit;
+		record->asked.has_tools = fields.has_tools;
 		/* The other APIs ignore Ollama's options. */
 		if (exchange->is_native && !multipart_is_form(type))
-			record->asked_context = fmax(0,
+			record->asked.context = fmax(0,
 			    (double)num_ctx_get(&fields.index));
 		exchange->only_loads = exchange->is_native && !embeds &&
 		    fields.empty;

@@ -106,8 +106,8 @@ describe_answer(struct request_report *record, unsigned int marks)
 
 	/* Some servers call a response of that API completed at any limit. */
 	if ((marks & ANSWER_LIMITED) != 0 || (has_items &&
-	    !record->is_estimated && record->asked_tokens > 0 &&
-	    record->output_tokens >= record->asked_tokens))
+	    !record->is_estimated && record->asked.tokens > 0 &&
+	    record->output_tokens >= record->asked.tokens))
 		record->finish = REPORT_FINISH_LIMIT;
 	else if ((marks & ANSWER_CALL) != 0)
 		record->finish = REPORT_FINISH_TOOL;

@@ -14,10 +14,10 @@
 	NUMBER(duration_ms) NUMBER(load_ms) NUMBER(prompt_ms)		\
 	NUMBER(generation_ms) NUMBER(first_token_ms) NUMBER(prompt_tokens) \
 	NUMBER(cached_tokens) NUMBER(output_tokens) NUMBER(speed)	\
-	NUMBER(asked_tokens) NUMBER(asked_context)
+	NUMBER(asked.tokens) NUMBER(asked.context)
 #define FLAGS(FLAG)							\
 	FLAG(has_server_error) FLAG(is_complete) FLAG(is_streamed)	\
-	FLAG(is_estimated) FLAG(is_wrong_path) FLAG(has_tools) FLAG(is_empty) \
+	FLAG(is_estimated) FLAG(is_wrong_path) FLAG(asked.has_tools) FLAG(is_empty) \
 	FLAG(may_be_cut)
 
 const char *
@@ -181,8 +181,8 @@ capture_wire_read_entry(struct capture_entry *entry, const json_t *object,
 #undef FLAG
 #undef NUMBER
 	/* These are 0, not NaN, if the client has asked for nothing. */
-	record->asked_tokens = fmax(record->asked_tokens, 0);
-	record->asked_context = fmax(record->asked_context, 0);
+	record->asked.tokens = fmax(record->asked.tokens, 0);
+	record->asked.context = fmax(record->asked.context, 0);
 	if (get_number(object, "finish") < REPORT_FINISHES)
 		record->finish = (enum report_finish)get_number(object,
 		    "finish");

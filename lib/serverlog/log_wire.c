@@ -11,8 +11,8 @@
 	NUMBER(duration_ms) NUMBER(load_ms) NUMBER(prompt_ms) NUMBER(wait_ms) \
 	NUMBER(generation_ms) NUMBER(prompt_tokens) NUMBER(cached_tokens) \
 	NUMBER(output_tokens) NUMBER(sent_tokens) NUMBER(kept_tokens) \
-	NUMBER(read_tokens) NUMBER(read_share) NUMBER(context_tokens)	\
-	NUMBER(speed)
+	NUMBER(progress.read_tokens) NUMBER(progress.read_share)	\
+	NUMBER(context_tokens) NUMBER(speed)
 #define FLAGS(FLAG)							\
 	FLAG(record.is_truncated) FLAG(record.is_concurrent)		\
 	FLAG(record.has_server_error) FLAG(record.is_estimated)		\
@@ -54,7 +54,7 @@ log_wire_pack_entry(const struct log_entry *entry)
 	json_t *object = json_pack("{s:o, s:i, s:i, s:i, s:i, s:s, s:s, s:s, "
 	    "s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I}",
 	    "position", log_wire_pack_position(&entry->position),
-	    "kind", (int)record->kind, "phase", (int)record->phase,
+	    "kind", (int)record->kind, "phase", (int)record->progress.phase,
 	    "result", (int)record->result, "status", record->status,
 	    "path", record->path, "client", record->client,
 	    "error", record->error != NULL ? record->error->name : "",
@@ -162,7 +162,7 @@ log_wire_read_entry(struct log_entry *entry, const json_t *object)
 	if (path != NULL)
 		record->path = path;
 	record->kind = (enum report_kind)get_count(object, "kind");
-	record->phase = (enum report_phase)get_count(object, "phase");
+	record->progress.phase = (enum report_phase)get_count(object, "phase");
 	record->id = json_get_integer(object, "id");
 	record->ended_ns = get_time(object, "ended_ns", INT64_MAX / 2);
 	record->started_ns = get_time(object, "started_ns", record->ended_ns);

@@ -120,13 +120,15 @@ struct request_report {
 	 * Its figures are those of advanced_ns, so they are lower bounds.
 	 */
 	int64_t			 started_ns, advanced_ns;
-	/* The part of the prompt that is cached or read, and its share of 1. */
-	double			 read_tokens, read_share;
+	struct report_progress {
+		/* The cached or read part of the prompt, and its share. */
+		double		 read_tokens, read_share;
+		enum report_phase phase;
+		/* It waits behind so many, of which the oldest has this ID. */
+		unsigned int	 ahead;
+		int64_t		 behind_id;
+	}			 progress;
 	double			 context_tokens;	/* the most that fit */
-	enum report_phase	 phase;
-	/* A waiting request is behind so many, and the oldest has this ID. */
-	unsigned int		 ahead;
-	int64_t			 behind_id;
 
 	/*
 	 * The request and its response were read, so the model is the one that
@@ -146,9 +148,11 @@ struct request_report {
 	bool			 is_estimated;
 	/* The time to the first output, or to a whole response. */
 	double			 first_token_ms;
-	/* The limit and the context that the client has asked for, or 0. */
-	double			 asked_tokens, asked_context;
-	bool			 has_tools;
+	/* The options that the client has set.  A size is 0 otherwise. */
+	struct {
+		double		 tokens, context;
+		bool		 has_tools;
+	}			 asked;
 	enum report_finish	 finish;
 	/* Besides reasoning, the response has no text and no tool call. */
 	bool			 is_empty;

@@ -471,6 +471,8 @@ follow_backend(struct bypass *bypass, size_t which, bool has_consent,
 		backend_watch_refresh(entry->watch, NULL);
 	entry->log.pulls = capture->join.pulls.items;
 	entry->log.pull_count = capture->join.pulls.count;
+	entry->log.routed = capture->join.routed;
+	entry->log.routed_count = capture->join.routed_count;
 	count_use(&entry->direct, status, &capture->join, now_ns);
 }
 

@@ -90,6 +90,8 @@ sample_backend(struct direct *direct, size_t which)
 	RECORD_EACH_RUNNING(record, status)
 		direct_counts_add_running(direct->counts, traffic, status->name,
 		    record);
+	for (size_t i = 0; i < entry->log.routed_count; i++)
+		direct_counts_add_routed(direct->counts, &entry->log.routed[i]);
 	direct_failures_check(failures, traffic, status);
 	/* A restart clears has_tokens, so only later requests are evidence. */
 	if (entry->log.has_tokens)

@@ -108,7 +108,9 @@ find_only(const struct pairing *pairing, const struct pair_item *item)
 			return NULL;
 		only = other;
 	}
-	return only;
+	/* A request for several decisions has a task for each. */
+	return only != NULL && strcmp((pair_is_task(item) ? only :
+	    item)->entry.record.path, "/v1/systemone") != 0 ? only : NULL;
 }
 
 /* If two items need the same one, a line is lost or late. */

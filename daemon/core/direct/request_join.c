@@ -72,7 +72,7 @@ add_captured(struct request_join *join, const struct join_input *input,
 	item->was_listed = true;
 	report->task_id = running->task_id;
 	report->is_concurrent = running->is_concurrent;
-	if (running->phase == REPORT_LOADING &&
+	if (running->progress.phase == REPORT_LOADING &&
 	    report->result == REPORT_CANCELLED)
 		report->load_ms = report->duration_ms;
 }
@@ -107,6 +107,19 @@ add_logged(struct request_join *join, const struct join_input *input)
 			    entry->record.status > 502;
 		}
 	}
+}
+
+void
+request_join_add_routed(struct request_join *join, const char *id,
+    const struct request_report *task)
+{
+	struct routed_task *routed = vec_append(&join->routed,
+	    &join->routed_count, &join->routed_capacity);
+
+	if (routed == NULL)
+		return;
+	str_set(routed->id, sizeof(routed->id), id);
+	routed->task = *task;
 }
 
 static enum port_coverage
@@ -246,8 +259,10 @@ pair_ended(struct request_join *join, const struct join_input *input)
 		    llabs(task->entry.record.ended_ns -
 		    item->entry.record.ended_ns) > 2 * JOIN_SLACK_NS)
 			join->late_ms = input->records->now_ms + PROVEN_MS;
+		if (item->entry.is_marked)
+			request_join_add_routed(join, "", &task->entry.record);
 		/* A late task still counts, for the request's client. */
-		if (item->is_done) {
+		if (item->is_done || item->entry.is_marked) {
 			task->is_done |= item->entry.is_marked ||
 			    item->entry.record.is_read;
 			task->is_paired = true;
@@ -558,7 +573,7 @@ request_join_update(struct request_join *join, const struct join_input *input)
 	struct port_requests *port = input->port;
 
 	join->marked = join->marked_errors = 0;
-	join->pulls.count = 0;
+	join->pulls.count = join->routed_count = 0;
 	join->wants_models = input->log != NULL &&
 	    input->log->running.wants_models;
 	port->is_behind = false;
@@ -605,6 +620,7 @@ void
 request_join_free(struct request_join *join)
 {
 	free(join->pulls.items);
+	free(join->routed);
 	free(join->ended.items);
 	free(join->running.items);
 }

@@ -38,12 +38,8 @@ struct request_join {
 	struct report_list	pulls;
 	unsigned int		marked, marked_errors;
 	bool			wants_models;	/* poll them at once */
-	/* The running tasks of routed requests, with the IDs of those. */
-	struct routed_task {
-		char			id[64];
-		struct request_report	task;
-	}			routed[RUNNING_ROUTED_MAX];
-	size_t			routed_count;
+	struct routed_task	*routed;
+	size_t			routed_count, routed_capacity;
 
 	/* What has ended, in the order of its arrival. */
 	struct pairing		ended;
@@ -62,6 +58,9 @@ const struct log_position *request_join_get_position(
 /* Return the part of the newest period whose requests have been reported. */
 struct capture_period request_join_get_counted(const struct request_join *join,
 	    const struct port_requests *port);
+/* Pass on the task of a routed request, whose ID may be "". */
+void	request_join_add_routed(struct request_join *join, const char *id,
+	    const struct request_report *task);
 void	request_join_free(struct request_join *join);
 
 /* running_join.c */

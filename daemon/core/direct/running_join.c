@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "config/backend_kind.h"
-#include "core/publish/row_text.h"
 #include "core/replicas/sources.h"
 #include "lib/hash.h"
 #include "lib/util.h"
@@ -139,10 +138,8 @@ take_progress(struct request_report *request, const struct request_report *task)
 		request->is_estimated = false;
 	}
 	request->cached_tokens = task->cached_tokens;
-	request->read_tokens = task->read_tokens;
-	request->read_share = task->read_share;
+	request->progress = task->progress;
 	request->context_tokens = task->context_tokens;
-	request->phase = task->phase;
 	if (!isnan(request->first_token_ms) &&
 	    !(task->output_tokens > request->output_tokens))
 		return;
@@ -195,15 +192,15 @@ find_phase(const struct pairing *running, struct pair_item *item,
 			oldest = other;
 	}
 	if (is_loading(input, request->model, ahead == 0)) {
-		request->phase = REPORT_LOADING;
+		request->progress.phase = REPORT_LOADING;
 	} else if (ahead > 0 && input->is_followed && !item->is_excluded &&
 	    input->log->running.count > 0 &&
 	    input->log->running.count < LOG_RUNNING_MAX &&
 	    input->records->now_ns - request->started_ns >= LISTED_NS &&
 	    pairing_survey(running, item).count == 0) {
-		request->phase = REPORT_WAITING;
-		request->ahead = ahead;
-		request->behind_id = oldest->is_read ? oldest->id : 0;
+		request->progress.phase = REPORT_WAITING;
+		request->progress.ahead = ahead;
+		request->progress.behind_id = oldest->is_read ? oldest->id : 0;
 	}
 }
 
@@ -238,25 +235,21 @@ running_join_update(struct request_join *join, const struct join_input *input)
 	}
 	input->records->shows_progress |= input->is_followed &&
 	    input->log->log.has_progress;
-	join->routed_count = 0;
 	PAIRING_EACH(item, &running) {
 		request = &item->entry.record;
 		if (pair_is_task(item))
 			continue;
 		task = find_task(&running, request->task_id);
 		if (!request->is_read) {
-			if (task != NULL) {
-				COPY(join->routed[join->routed_count].id,
-				    (*row)->id);
-				join->routed[join->routed_count++].task = *task;
-			}
+			if (task != NULL)
+				request_join_add_routed(join, (*row)->id, task);
 			row++;
 			continue;
 		}
 		if (task != NULL)
 			take_progress(request, task);
 		if (request->output_tokens > 0)
-			request->phase = REPORT_WRITING;
+			request->progress.phase = REPORT_WRITING;
 		else if (task == NULL)
 			find_phase(&running, item, input);
 		request->is_concurrent |= input->port->running.count +

@@ -36,7 +36,7 @@ direct_counts_begin(struct direct_counts *counts, int64_t now_ms,
 {
 	counts->now_ms = now_ms;
 	counts->now_ns = now_ns;
-	counts->running_count = 0;
+	counts->running_count = counts->routed_count = 0;
 	for (size_t i = 0; i < counts->tally.count; i++)
 		counts->tally.models[i].in_flight = 0;
 	counts->tally.offset_ns = now_ns - now_ms * NS_PER_MS;
@@ -297,6 +297,20 @@ direct_counts_add_running(struct direct_counts *counts,
 }
 
 void
+direct_counts_add_routed(struct direct_counts *counts,
+    const struct routed_task *routed)
+{
+	struct direct_running running;
+
+	if (routed->task.stage == REQUEST_ENDED ||
+	    counts->routed_count == ARRAY_SIZE(counts->routed))
+		return;
+	direct_rows_describe_running(counts, &running, "", &routed->task);
+	COPY(running.progress.id, routed->id);
+	counts->routed[counts->routed_count++] = running.progress;
+}
+
+void
 direct_counts_add_task(struct direct_counts *counts,
     struct direct_traffic *traffic, const char *backend,
     const struct request_report *task)
@@ -534,6 +548,10 @@ direct_counts_set_progress(const struct direct_counts *counts,
 	    i++, running++)
 		error = table_image_name(image, running->progress.id,
 		    &running->progress);
+	for (size_t i = 0; error == 0 && i < counts->routed_count &&
+	    counts->running_count + i < max; i++)
+		error = table_image_name(image, counts->routed[i].id,
+		    &counts->routed[i]);
 	table_image_end(image, NULL, NULL);
 	return error;
 }

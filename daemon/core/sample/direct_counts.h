@@ -35,6 +35,9 @@ struct direct_counts {
 		int64_t					id, behind_id;
 	}				 running[ROUTER_REQUESTS_MAX];
 	size_t				 running_count;
+	/* What the runners show of routed requests. */
+	struct drover_request_progress_row routed[ROUTER_REQUESTS_MAX];
+	size_t				 routed_count;
 	struct direct_streams		 streams;
 	/* Records for the usage spool by their identity, or NULL. */
 	json_t				*usage;
@@ -67,6 +70,9 @@ void	direct_counts_release_all(struct direct_counts *counts);
 void	direct_counts_add_running(struct direct_counts *counts,
 	    struct direct_traffic *traffic, const char *backend,
 	    const struct request_report *report);
+/* Publish the progress of a routed request's task if that is running. */
+void	direct_counts_add_routed(struct direct_counts *counts,
+	    const struct routed_task *routed);
 /* Count the tokens of an ended task that has no known request. */
 void	direct_counts_add_task(struct direct_counts *counts,
 	    struct direct_traffic *traffic, const char *backend,

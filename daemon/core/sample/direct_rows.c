@@ -144,14 +144,14 @@ describe_details(struct drover_request_row *row,
 
 	COPY(row->program, record->program);
 	row->estimated = encode_flag(record->is_estimated, true);
-	row->tools = encode_flag(record->has_tools, record->is_read);
+	row->tools = encode_flag(record->asked.has_tools, record->is_read);
 	row->finish = finishes[record->finish];
 	row->empty = encode_flag(record->is_empty,
 	    record->finish != REPORT_FINISH_UNKNOWN);
 	row->concurrent = encode_flag(record->is_concurrent, false);
-	row->asked_tokens = record->asked_tokens > 0 ? record->asked_tokens :
+	row->asked_tokens = record->asked.tokens > 0 ? record->asked.tokens :
 	    NAN;
-	row->asked_context = record->asked_context > 0 ? record->asked_context :
+	row->asked_context = record->asked.context > 0 ? record->asked.context :
 	    NAN;
 	row->cached_tokens = record->cached_tokens;
 	row->load_time = record->load_ms;
@@ -218,12 +218,12 @@ describe_progress(struct drover_request_progress_row *progress,
 	memset(progress, 0, sizeof(*progress));
 	COPY(progress->node, row->node);
 	COPY(progress->program, report->program);
-	progress->phase = phases[report->phase];
+	progress->phase = phases[report->progress.phase];
 	progress->ahead = row->ahead;
 	progress->tokens = report->output_tokens;
 	progress->advanced = report->advanced_ns;
 	progress->cached_tokens = report->cached_tokens;
-	progress->prompt_read = 100 * report->read_share;
+	progress->prompt_read = 100 * report->progress.read_share;
 	progress->speed = is_silent ? NAN : report->speed;
 	progress->context = report->context_tokens;
 	/* A server can drop old tokens to make space for new ones. */
@@ -275,10 +275,10 @@ direct_rows_describe_running(const struct direct_counts *counts,
 	else if (report->generation_ms >= 0)
 		row->ttft = fmax(0, (double)(report->advanced_ns -
 		    report->started_ns) / NS_PER_MS - report->generation_ms);
-	if (report->phase == REPORT_WAITING && report->ahead > 0)
-		row->ahead = report->ahead;
+	if (report->progress.phase == REPORT_WAITING && report->progress.ahead > 0)
+		row->ahead = report->progress.ahead;
 	running->id = report->id;
-	running->behind_id = report->behind_id;
+	running->behind_id = report->progress.behind_id;
 	describe_progress(&running->progress, row, report, is_silent);
 	explain_progress(row, &running->progress, is_silent);
 }

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "serverlog/log_crash.h"
+#include "serverlog/request_report.h"
 
 enum server_log_state {
 	/* The backend is remote, or of a kind whose log is not used. */
@@ -19,6 +20,12 @@ enum server_log_state {
 	SERVER_LOG_NOT_UNDERSTOOD,
 	/* The log grows too fast, so parts of it are skipped. */
 	SERVER_LOG_FLOODED
+};
+
+/* The task of a routed request, with that request's ID while it runs. */
+struct routed_task {
+	char			id[64];
+	struct request_report	task;
 };
 
 struct server_log {
@@ -35,6 +42,9 @@ struct server_log {
 	/* The direct pulls that have ended in this tick, oldest first. */
 	const struct request_report *pulls;
 	size_t			 pull_count;
+	/* The routed tasks that are running, or have ended in this tick. */
+	const struct routed_task *routed;
+	size_t			 routed_count;
 };
 
 #endif

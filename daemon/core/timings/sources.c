@@ -109,6 +109,8 @@ sources_convert_record(const struct request_report *record,
 		.prompt_tokens = record->prompt_tokens,
 		.cached_tokens = record->cached_tokens,
 		.tokens = record->output_tokens,
+		.at_limit = record->finish == REPORT_FINISH_LIMIT &&
+		    record->asked.tokens == 0,
 		.concurrent = record->is_concurrent ? 2 : 1 };
 	work_ms = timing->load_ms + timing->prompt_ms + timing->generation_ms;
 	timing->total_ms = fmax(record->duration_ms, work_ms);

@@ -10,6 +10,7 @@
 #include "lib/vec.h"
 #include "process/log.h"
 #include "replica/name.h"
+#include "serverlog/log_wire.h"
 
 /* The model may have been loaded differently for an older response. */
 #define FRESH_MS		30000
@@ -215,6 +216,66 @@ add_direct(struct timings *timings, struct timed_backend *backend,
 		    record->ended_ns);
 }
 
+static void
+complete_timing(struct request_timing *timing, struct routed_figures *task)
+{
+	double rest_ms = timing->total_ms - timing->wait_ms - timing->load_ms;
+
+	timing->cached_tokens = task->cached_tokens;
+	if (timing->miss_ms == 0 &&
+	    task->prompt_ms + task->generation_ms <= rest_ms + 1) {
+		timing->prompt_ms = task->prompt_ms;
+		timing->generation_ms = task->generation_ms;
+	}
+	task->at_ms = 0;
+}
+
+/* Return the only response that has a task's tokens and its end, or NULL. */
+static struct request_timing *
+find_response(struct timed_backend *backend, const struct routed_figures *task)
+{
+	struct request_timing *found = NULL;
+	struct timed_response *response;
+	size_t count = 0;
+
+	for (size_t i = 0; i < backend->count; i++) {
+		response = backend->models[i].breakdown.responses;
+		for (size_t j = 0; j < backend->models[i].breakdown.count;
+		    j++, response++)
+			if (llabs(response->at_ms - task->at_ms) < LOG_LATE_MS &&
+			    response->timing.tokens == task->tokens &&
+			    response->timing.prompt_tokens ==
+			    task->prompt_tokens && count++ == 0)
+				found = &response->timing;
+	}
+	return count == 1 ? found : NULL;
+}
+
+/* Most APIs report neither the cached tokens nor the prompt's time. */
+static void
+add_routed_tasks(const struct timings *timings, struct timed_backend *backend,
+    const struct server_log *log)
+{
+	const struct request_report *task;
+	struct request_timing *timing;
+
+	for (size_t i = 0; i < log->routed_count; i++) {
+		task = &log->routed[i].task;
+		if (task->stage == REQUEST_ENDED && task->cached_tokens >= 0)
+			backend->tasks[backend->task_count++ %
+			    TIMINGS_TASKS_MAX] = (struct routed_figures){
+				timings->now_ms - (timings->core->sample->wall_ns -
+				    task->ended_ns) / NS_PER_MS,
+				task->prompt_tokens, task->cached_tokens,
+				task->output_tokens, task->prompt_ms,
+				task->generation_ms };
+	}
+	for (size_t i = 0; i < TIMINGS_TASKS_MAX; i++)
+		if (timings->now_ms - backend->tasks[i].at_ms < FRESH_MS &&
+		    (timing = find_response(backend, &backend->tasks[i])) != NULL)
+			complete_timing(timing, &backend->tasks[i]);
+}
+
 /* The backends of a node may share its processors, so count them all. */
 static double
 count_running(const struct backends *backends)
@@ -337,6 +398,7 @@ sample_backend(struct timings *timings, size_t which, double running,
 		if (strcmp(rows[i].backend, status->name) == 0)
 			add_response(timings, backend, status, rows[i].model,
 			    &rows[i].timing, rows[i].serial);
+	add_routed_tasks(timings, backend, &entry->log);
 	RECORD_EACH_ENDED(record, status)
 		add_direct(timings, backend, status, record);
 	RECORD_EACH_TASK(record, status)

@@ -12,6 +12,7 @@
 
 /* The least recently used model of a backend makes way for a new one. */
 #define TIMINGS_MODELS_MAX	8
+#define TIMINGS_TASKS_MAX	8
 
 struct timed_model {
 	char			name[MODEL_NAME_BYTES];
@@ -38,6 +39,13 @@ struct timed_backend {
 	struct timed_model	*models;
 	size_t			 count, capacity;
 	struct speed_drop	 drop;
+	/* A ring of routed tasks, whose responses may be yet to come. */
+	struct routed_figures {
+		int64_t		at_ms;		/* 0 if unused */
+		double		prompt_tokens, cached_tokens, tokens;
+		double		prompt_ms, generation_ms;
+	}			 tasks[TIMINGS_TASKS_MAX];
+	size_t			 task_count;
 };
 
 /* The times are those of CLOCK_BOOTTIME. */

@@ -383,10 +383,10 @@ options_are_known_from_the_start(void)
 		CU_ASSERT_FALSE(tap.running->is_empty);
 		respond(500, TAP_JSON, ERROR(CRASH));
 		for (size_t j = 0; j < ARRAY_SIZE(both); j++) {
-			CU_ASSERT_EQUAL(both[j]->asked_tokens, cases[i].tokens);
-			CU_ASSERT_EQUAL(both[j]->asked_context,
+			CU_ASSERT_EQUAL(both[j]->asked.tokens, cases[i].tokens);
+			CU_ASSERT_EQUAL(both[j]->asked.context,
 			    cases[i].context);
-			CU_ASSERT_EQUAL(both[j]->has_tools, cases[i].has_tools);
+			CU_ASSERT_EQUAL(both[j]->asked.has_tools, cases[i].has_tools);
 			CU_ASSERT_EQUAL(both[j]->finish, REPORT_FINISH_UNKNOWN);
 		}
 	}

@@ -247,7 +247,7 @@ log_task(const struct request_report *request)
 	task->started_ns = request->started_ns + 20 * NS_PER_MS;
 	task->advanced_ns = task->ended_ns = WALL_NS + 50 * NS_PER_MS;
 	task->prompt_tokens = 900;
-	task->read_share = 0.5;
+	task->progress.read_share = 0.5;
 	return task;
 }
 

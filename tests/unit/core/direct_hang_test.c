@@ -122,9 +122,9 @@ run_runner(void)
 		return;
 	if (world.read < task->prompt_tokens) {
 		world.read += world.prompt_speed;
-		if (world.read - task->read_tokens < BATCH_TOKENS)
+		if (world.read - task->progress.read_tokens < BATCH_TOKENS)
 			return;
-		task->read_tokens += BATCH_TOKENS;
+		task->progress.read_tokens += BATCH_TOKENS;
 		task->advanced_ns = now_ns();
 		return;
 	}
@@ -135,7 +135,7 @@ run_runner(void)
 		end_request(REPORT_SERVED);
 	} else if (world.written >= 100 &&
 	    now_ns() - task->advanced_ns >= 3 * NS_PER_S) {
-		task->read_tokens = task->prompt_tokens;
+		task->progress.read_tokens = task->prompt_tokens;
 		task->speed = world.output_speed;
 		task->advanced_ns = now_ns();
 	}

@@ -40,8 +40,8 @@ history_has_the_whole_record(void)
 {
 	struct drover_request_row row = store((struct request_report){
 	    .model = "tiny", .program = "editor", .is_read = true,
-	    .is_estimated = true, .asked_tokens = 8, .asked_context = 4096,
-	    .has_tools = true, .finish = REPORT_FINISH_LIMIT, .is_empty = true,
+	    .is_estimated = true, .asked = { 8, 4096, true },
+	    .finish = REPORT_FINISH_LIMIT, .is_empty = true,
 	    .is_concurrent = true, .cached_tokens = 5, .prompt_ms = 20,
 	    .generation_ms = 30 });
 
@@ -74,9 +74,10 @@ waiting_request_names_an_earlier_one(void)
 {
 	const struct direct_running *running = counts.running;
 	const struct request_report waiting = { .path = "", .id = 8,
-		.phase = REPORT_WAITING, .behind_id = 7, .ahead = 2 };
+		.progress = { .phase = REPORT_WAITING, .behind_id = 7,
+		    .ahead = 2 } };
 	const struct request_report writing = { .path = "", .id = 7,
-		.phase = REPORT_WRITING, .output_tokens = 40 };
+		.progress.phase = REPORT_WRITING, .output_tokens = 40 };
 
 	start();
 	direct_counts_add_running(&counts, &traffic, "ollama", &waiting);

@@ -227,7 +227,8 @@ tokens_count_at_their_speed(void)
 
 	start();
 	running = (struct request_report){ .id = 7, .path = "", .model = "tiny",
-		.started_ns = WALL_NS, .prompt_tokens = 900, .read_share = 1,
+		.started_ns = WALL_NS, .prompt_tokens = 900,
+		.progress.read_share = 1,
 		.output_tokens = 100, .speed = 8, .context_tokens = 4000,
 		.advanced_ns = WALL_NS };
 	advance(1);

@@ -495,7 +495,7 @@ cut_task_keeps_its_identity(void)
 	(void)run(9);
 	entry.record.advanced_ns = entry.position.ns = input.own.now_ns;
 	entry.record.id = id;
-	entry.record.read_tokens = 23;
+	entry.record.progress.read_tokens = 23;
 	report(log_wire_pack_entry(&entry));
 	report_status(false);
 	/* The next follower reads the task's last lines at a later time. */
@@ -504,7 +504,7 @@ cut_task_keeps_its_identity(void)
 	(void)run(4);
 	entry.is_running = false;
 	entry.is_cut_off = true;
-	entry.record.read_tokens = NAN;
+	entry.record.progress.read_tokens = NAN;
 	entry.record.started_ns = entry.record.advanced_ns = entry.position.ns =
 	    input.own.now_ns;
 	entry.record.id = id + LOG_TASK_NUMBERS + 1;
