@@ -27,7 +27,7 @@ target_link_libraries(drover-baselines PUBLIC drover-usual)
 
 # The tracker of failed requests, which the router links too.
 add_library(drover-request-tracker STATIC requests/failure_set.c
-	requests/finding_list.c requests/outages.c requests/rejections.c
-	requests/streaks.c requests/tracker.c requests/truncations.c)
+	requests/finding_list.c
+	requests/truncations.c)
 target_link_libraries(drover-request-tracker PUBLIC drover-replica drover-lib
 	PRIVATE m)
