@@ -28,7 +28,7 @@
 #define FINDING_STATUS		"status/"
 
 enum finding_flag {
-	/* Several clients are affected. */
+	/* The fault is major, although its class is minor. */
 	FINDING_MAJOR = 1 << 0,
 	/* Other requests succeed, so a canary cannot show a repair. */
 	FINDING_SELECTIVE = 1 << 1,
@@ -50,8 +50,10 @@ enum finding_flag {
 	FINDING_LOGGED = 1 << 9,
 	/* The log does not show if the client left or the server failed. */
 	FINDING_AMBIGUOUS = 1 << 10,
-	/* The port has shown the model that the client asked for. */
-	FINDING_CAPTURED = 1 << 11
+	/* The model is the client's last, and the one it wants is unknown. */
+	FINDING_REMOVED = 1 << 11,
+	/* Either the client has left, or the server has ended the response. */
+	FINDING_STOPPED = 1 << 12
 };
 
 /* The core ignores this table if a router has another layout. */

@@ -53,6 +53,8 @@ add_name(char text[FAULT_HEADLINE_BYTES], char letter,
 	if (letter == 's' || letter == 'n') {
 		name = row->target;
 		length = (size_t)(backend - name);
+	} else if (str_has_prefix(row->device, FINDING_STATUS)) {
+		length = strcspn(name, "/");
 	} else if (str_has_suffix(name, DEFAULT_TAG)) {
 		length -= strlen(DEFAULT_TAG);
 	}

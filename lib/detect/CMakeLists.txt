@@ -26,8 +26,8 @@ add_library(drover-baselines STATIC anomaly/baselines.c)
 target_link_libraries(drover-baselines PUBLIC drover-usual)
 
 # The tracker of failed requests, which the router links too.
-add_library(drover-request-tracker STATIC requests/failure_set.c
-	requests/finding_list.c
+add_library(drover-request-tracker STATIC requests/evidence.c
+	requests/finding_list.c requests/series_row.c requests/tracker.c
 	requests/truncations.c)
 target_link_libraries(drover-request-tracker PUBLIC drover-replica drover-lib
-	PRIVATE m)
+	PRIVATE drover-errors m)

@@ -181,8 +181,7 @@ static void
 describe_error(const struct finding_row *row, struct diagnosis *found)
 {
 	char text[DIAGNOSIS_EXPLANATION_BYTES], reason[sizeof(text)];
-	bool is_from_log = (row->flags & (FINDING_LOGGED | FINDING_CAPTURED)) ==
-	    FINDING_LOGGED;
+	bool is_removed = (row->flags & FINDING_REMOVED) != 0;
 
 	found->cause = DIAGNOSIS_ERROR;
 	found->weight = CLUE_LIKELY;
@@ -193,7 +192,7 @@ describe_error(const struct finding_row *row, struct diagnosis *found)
 	else if ((row->flags & FINDING_NO_MODEL) != 0 && row->model[0] == '\0')
 		ADD(text, "status 404 for a model that %s on %s does not have",
 		    row->backend, row->node);
-	else if ((row->flags & FINDING_NO_MODEL) != 0 && is_from_log)
+	else if (is_removed)
 		ADD(text, "status 404, and %s, which it last used, has been "
 		    "removed", row->model);
 	else if ((row->flags & FINDING_AMBIGUOUS) != 0)
@@ -205,7 +204,7 @@ describe_error(const struct finding_row *row, struct diagnosis *found)
 	else
 		ADD(text, "an error from %s on %s", row->backend, row->node);
 	if ((row->flags & FINDING_NO_MODEL) != 0 &&
-	    (row->flags & FINDING_DIRECT) != 0 && !is_from_log &&
+	    (row->flags & FINDING_DIRECT) != 0 && !is_removed &&
 	    row->model[0] != '\0')
 		ADD(text, " for %s", row->model);
 	SET(found->explanation, text);
@@ -252,16 +251,17 @@ explain_timeouts(const struct finding_row *row, struct diagnosis *found)
 
 	SET(client, row->client);
 	found->weight = CLUE_LIKELY;
-	if ((row->flags & FINDING_AMBIGUOUS) != 0) {
-		found->cause = DIAGNOSIS_ERROR;
-		ADD(found->explanation, "either %s gives up, or the server "
-		    "fails silently",
-		    client[0] != '\0' ? CLIP(client, 46) : "a client");
+	found->cause = (row->flags & FINDING_AMBIGUOUS) != 0 ? DIAGNOSIS_ERROR :
+	    DIAGNOSIS_TIMEOUT;
+	if ((row->flags & (FINDING_AMBIGUOUS | FINDING_STOPPED)) != 0) {
+		ADD(found->explanation, "either %s gives up, or the server %s",
+		    client[0] != '\0' ? CLIP(client, 46) : "a client",
+		    (row->flags & FINDING_AMBIGUOUS) != 0 ? "fails silently" :
+		    "stops its responses");
 		COPY(found->advice, "check the client's error message, and "
 		    "raise its timeout if that has expired");
 		return;
 	}
-	found->cause = DIAGNOSIS_TIMEOUT;
 	ADD(found->explanation, "%s gives up before it gets a response",
 	    client[0] != '\0' ? CLIP(client, 46) : "a client");
 	if ((row->flags & FINDING_LONG_PROMPTS) == 0) {

@@ -112,7 +112,7 @@ overrule_streaks(const struct direct *direct)
 	ROUTER_READER_EACH(row, direct->core->router, REQUEST)
 		if (row->state == DROVER_REQUEST_STATE_DONE &&
 		    row->status < 400)
-			streaks_overrule(&failures->tracker.streaks, row->key,
+			tracker_overrule(&failures->tracker, row->key,
 			    row->endpoint, failures->now_ms -
 			    (direct->counts->now_ns - row->started) /
 			    NS_PER_MS);

@@ -102,7 +102,9 @@ add_streak(const struct direct *direct, struct table_image *image,
 		str_add(text, sizeof(text), " to %s", row->endpoint);
 	if ((row->flags & FINDING_TIMEOUTS) != 0) {
 		str_add(text, sizeof(text), " had the same duration, so the "
-		    "client's timeout has probably cancelled them");
+		    "client's timeout %s cancelled them", (row->flags &
+		    FINDING_STOPPED) != 0 ? "or the server has" :
+		    "has probably");
 		COPY(found.advice, "raise the client's timeout, or limit the "
 		    "length of the responses");
 	} else {

@@ -14,6 +14,8 @@
 
 /* Even an editor seldom cancels a request this soon. */
 #define INSTANT_MS	50
+/* Ollama logs longer durations in whole seconds. */
+#define PRECISE_MS	60000
 
 static uint32_t
 count_tokens(double tokens)
@@ -35,7 +37,7 @@ is_likely_error(const struct backend_status *status,
 	    !log_path_embeds(record->path);
 
 	return record->status == 500 && record->duration_ms <
-	    (shows_cancellation ? STREAKS_WAIT_MS : INSTANT_MS);
+	    (shows_cancellation ? EVIDENCE_WAIT_MS : INSTANT_MS);
 }
 
 static uint64_t
@@ -74,6 +76,25 @@ find_removed_model(const struct direct_failures *failures,
 	return client->model;
 }
 
+static bool
+is_interrupted(const struct request_report *record)
+{
+	return record->result == REPORT_CANCELLED ||
+	    record->result == REPORT_STOPPED;
+}
+
+/* Check whether a request had to wait for its model to load, or may have. */
+static bool
+is_cold(const struct backend_status *status,
+    const struct request_report *record)
+{
+	return record->status == 499 || record->load_ms > 0 ||
+	    (backend_traits(status->kind)->has_engines &&
+	    is_interrupted(record) && isnan(record->load_ms) &&
+	    record->model[0] != '\0' &&
+	    !backend_status_serves(status, record->model));
+}
+
 static struct request_record
 describe_request(const struct direct_failures *failures,
     const struct backend_status *status, const struct request_report *record)
@@ -81,28 +102,24 @@ describe_request(const struct direct_failures *failures,
 	struct request_record request = { .result = RESULT_NEUTRAL,
 		.node = failures->node, .backend = status->name,
 		.endpoint = report_get_path(record), .caller = record->client,
-		.model = record->model[0] != '\0' ? record->model : NULL,
-		.cold = record->status == 499 || record->load_ms > 0,
+		.tokens = count_tokens(record->prompt_tokens),
+		.cold = is_cold(status, record),
+		.wait_ms = fmax(record->wait_ms, 0), .first_byte_ms = NAN,
 		.duration_ms = fmax(record->duration_ms, 0),
 		.age_ms = MAX(status->records->now_ns - record->ended_ns, 0) /
 		    NS_PER_MS,
-		.is_cut = record->may_be_cut, .is_logged = true };
+		.is_cut = record->may_be_cut, .may_be_forged = true,
+		.is_model_deduced = !record->is_read };
 
-	if (!record->is_read)
-		return request;
-	request.is_logged = false;
-	request.is_captured = true;
-	request.program = record->program;
 	/* Otherwise each invalid name would open another fault. */
-	if (record->is_unlisted && record->status != 404)
-		request.model = NULL;
-	request.tokens = count_tokens(record->prompt_tokens);
-	request.wait_ms = fmax(record->wait_ms, 0);
-	request.first_byte_ms = fmax(record->first_token_ms, 0);
-	request.cold = record->load_ms > 0 ||
-	    (backend_traits(status->kind)->has_engines &&
-	    record->result == REPORT_CANCELLED && isnan(record->load_ms) &&
-	    !backend_status_serves(status, record->model));
+	if (record->model[0] != '\0' &&
+	    (!record->is_unlisted || record->status == 404))
+		request.model = record->model;
+	/* Only then does a missing value mean that the request had none. */
+	if (record->is_read) {
+		request.program = record->program;
+		request.first_byte_ms = fmax(record->first_token_ms, 0);
+	}
 	return request;
 }
 
@@ -111,7 +128,7 @@ static enum request_result
 classify_timeout(const struct request_record *request,
     const struct request_report *record)
 {
-	return request->is_captured && !record->is_streamed && !request->cold &&
+	return !record->is_streamed && !request->cold &&
 	    !log_path_embeds(record->path) ? RESULT_IMPATIENT :
 	    RESULT_ABANDONED;
 }
@@ -123,10 +140,9 @@ classify_timeout(const struct request_record *request,
 static bool
 is_irrelevant(const struct request_report *record)
 {
-	return record->is_read &&
-	    (record->result == REPORT_UNKNOWN ||
+	return (record->is_read && record->result == REPORT_UNKNOWN) ||
 	    (record->is_wrong_path && record->path[0] == '\0' &&
-	    record->model[0] == '\0'));
+	    record->model[0] == '\0');
 }
 
 /*
@@ -164,9 +180,9 @@ describe_error(struct request_record *request, struct request_failure *failure,
 	}
 	if (failure->confirmed)
 		request->result = RESULT_BACKEND_ERROR;
-	else if (record->status == 404 && (request->is_captured ?
-	    !record->is_wrong_path && record->is_unlisted :
-	    record->error == NULL))
+	else if (record->status == 404 && !record->is_wrong_path &&
+	    (request->is_model_deduced ? record->error == NULL :
+	    record->is_unlisted))
 		request->result = RESULT_NO_MODEL;
 }
 
@@ -192,7 +208,9 @@ direct_failures_record(struct direct_failures *failures,
 	struct error_facts error = { .name = "" };
 	struct request_failure failure = { .status = record->status,
 		.server = status->kind, .error = &error,
-		.address = record->client, .direct = true, .sent = true };
+		.address = record->client, .direct = true, .sent = true,
+		.asked_context = count_tokens(record->asked_context),
+		.has_timer = report_has_whole_seconds(record) };
 
 	if (is_irrelevant(record))
 		return;
@@ -204,13 +222,14 @@ direct_failures_record(struct direct_failures *failures,
 		remember_model(failures, status, record);
 	if (record->result == REPORT_SERVED) {
 		request.result = RESULT_SERVED;
-		request.tokens = count_tokens(record->prompt_tokens);
 		/* The request may have been for a model that was failing. */
 		if (request.model == NULL)
 			tracker_doubt_streaks(&failures->tracker, status->name,
 			    failures->now_ms);
-	} else if (record->result == REPORT_CANCELLED ||
-	    record->result == REPORT_STOPPED) {
+	} else if (is_interrupted(record)) {
+		/* Only a timer shows that the client has stopped the task. */
+		failure.is_stopped = record->result == REPORT_STOPPED &&
+		    (!failure.has_timer || record->duration_ms >= PRECISE_MS);
 		if (!request.is_cut)
 			request.result = classify_timeout(&request, record);
 	} else if (record->result == REPORT_UNKNOWN && record->status >= 400) {
@@ -221,12 +240,9 @@ direct_failures_record(struct direct_failures *failures,
 	} else if (report_is_error(record)) {
 		describe_error(&request, &failure, &error, status, record);
 	}
-	if (request.result == RESULT_NO_MODEL && request.is_logged)
+	if (request.result == RESULT_NO_MODEL && request.is_model_deduced)
 		failure.removed_model = find_removed_model(failures, status,
 		    record);
-	failure.has_timer = request_result_is_timeout(request.result) &&
-	    !request.cold && record->duration_ms >= STREAKS_WAIT_MS &&
-	    report_has_whole_seconds(record);
 	(void)tracker_record(&failures->tracker, &request, failures->now_ms);
 }
 

@@ -63,7 +63,9 @@ struct request_failure {
 	 * an error may be a cancellation.
 	 */
 	bool			 is_ambiguous;
-	/* The client has left after a whole number of seconds. */
+	/* Either the client has left, or the server has ended the response. */
+	bool			 is_stopped;
+	/* The request has ended after a whole number of seconds. */
 	bool			 has_timer;
 	/* The model that last served this client, if it has been removed. */
 	const char		*removed_model;
@@ -80,22 +82,36 @@ struct request_record {
 	 */
 	const char		*model, *alias;
 	const char		*caller;	/* a key, account or address */
-	const char		*program;
+	const char		*program;	/* empty if it has named none */
 	/* The request's shape and prompt size; see replica/blame.h. */
 	uint64_t		 shape;
 	uint32_t		 tokens;
 	bool			 cold;		/* the model was not loaded */
+	/* first_byte_ms is NaN if the source measures no such times. */
 	double			 wait_ms, first_byte_ms, duration_ms;
 	/* The time since its end, if the source reports it late. */
 	int64_t			 age_ms;
 	/* The client has left, or may have, after the response had started. */
 	bool			 is_cut;
-	/* The source is a log, in which one client can pose as several. */
-	bool			 is_logged;
-	/* So it can on a server's port, but that shows models and times. */
-	bool			 is_captured;
+	/* The name that the client has sent is unknown, even with a model. */
+	bool			 is_model_deduced;
+	/* One client can pose as several callers. */
+	bool			 may_be_forged;
 	/* This is required if it is cut, or its result is not RESULT_SERVED. */
 	const struct request_failure *failure;
 };
+
+static inline bool
+request_is_answered(const struct request_record *request)
+{
+	return request->result == RESULT_SERVED || request->is_cut;
+}
+
+/* Servers also respond to some invalid requests with status 500. */
+static inline bool
+request_blames_server(const struct request_record *request)
+{
+	return request->failure->status > 500 || request->failure->confirmed;
+}
 
 #endif

@@ -44,12 +44,13 @@ overflow() {
 	has_fault requests.rejected "$2"
 }
 
-echo "one client's long prompts are a minor fault, and two clients' a major one"
+echo "long prompts among short ones are a minor fault, even from two clients"
 await "llama-server's model" generate short a
 await_within 120 "a minor fault" overflow aider '.severity == "minor" and
     (.explanation | test("[(]aider[)] gets .*context size")) and
     (.advice | test("--ctx-size"))'
-await_within 120 "a major fault" overflow codex '.severity == "major"'
+await_within 120 "the second client" overflow codex '.severity == "minor" and
+    (.explanation | test("and others get"))'
 has n1 plans '.plans == []' || fail "a plan was proposed: $(ctl n1 plans)"
 
 echo "models that evict each other are named"

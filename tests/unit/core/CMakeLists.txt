@@ -26,6 +26,8 @@ drover_unit_test(core-same-error SOURCES same_error_test.c
 	LIBS drover-core-parts drover-effector-room drover-request-tracker)
 target_link_options(test-core-same-error PRIVATE -Wl,--wrap=log_reader_ask
 	-Wl,--wrap=router_progress_failing)
+drover_unit_test(core-direct-rules SOURCES direct_rules_test.c
+	LIBS drover-core-parts)
 drover_unit_test(core-access SOURCES access_test.c LIBS drover-core-parts)
 drover_unit_test(core-offload SOURCES offload_test.c LIBS drover-core-parts)
 target_link_options(test-core-offload PRIVATE -Wl,--wrap=log_reader_ask)

@@ -489,8 +489,8 @@ a_served_client_without_answers_is_major(void)
 
 	record.sent_tokens = 2600;
 	record.kept_tokens = 1024;
-	CU_ASSERT(!is_major_after(record, 3, 1));
-	CU_ASSERT(is_major_after(record, 3, 4));
+	CU_ASSERT(!is_major_after(record, 3, 4));
+	CU_ASSERT(is_major_after(record, 3, 300));
 	CU_ASSERT_EQUAL(list.rows[0].context_to, 1024);
 	record = make_record(REPORT_CANCELLED, 500, "tiny");
 	record.duration_ms = 15000;
@@ -668,8 +668,8 @@ a_typo_does_not_reset_a_streak(void)
 	serve("tiny");
 	for (int i = 0; i < 5; i++) {
 		advance(4);
-		deliver(make_record(REPORT_CLIENT_ERROR, i % 2 == 0 ? 400 : 404,
-		    ""));
+		deliver(i % 2 == 0 ? make_record(REPORT_FAILED, 503, "") :
+		    make_record(REPORT_CLIENT_ERROR, 404, ""));
 	}
 	advance(30);
 	CU_ASSERT_EQUAL_FATAL(count_findings(), 1);

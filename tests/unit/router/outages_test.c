@@ -1,4 +1,7 @@
 /* Which series of requests count as an outage, in virtual time. */
+#include <string.h>
+
+#include "detect/fault.h"
 #include "router/report/results.h"
 #include "tests/unit/suite.h"
 
@@ -33,11 +36,24 @@ start_serving(void)
 
 /* streaks_test.c covers the findings about single clients. */
 static size_t
+keep_outages(void)
+{
+	size_t all = list.count;
+
+	list.count = 0;
+	for (size_t i = 0; i < all; i++)
+		if (list.rows[i].class == FAULT_REQUESTS_FAILING)
+			memmove(&list.rows[list.count++], &list.rows[i],
+			    sizeof(list.rows[i]));
+	return list.count;
+}
+
+static size_t
 count_findings(void)
 {
 	list.count = 0;
-	outages_report(&tracker.outages, "n1", &list, now_ms);
-	return list.count;
+	tracker_report(&tracker, "n1", &list, now_ms);
+	return keep_outages();
 }
 
 static void
@@ -87,7 +103,7 @@ ignores_the_errors_of_callers(void)
 	finish(1, RESULT_DELETED, 200);
 	finish(60, RESULT_NO_MODEL, 404);
 	CU_ASSERT_EQUAL(count_findings(), 0);
-	CU_ASSERT_EQUAL(tracker.outages.count, 0);
+	CU_ASSERT_EQUAL(tracker.evidence.count, 0);
 }
 
 static void
@@ -151,8 +167,8 @@ static size_t
 count_untested(void)
 {
 	CU_ASSERT_EQUAL(count_findings(), 0);
-	outages_report_untested(&tracker.outages, &list, now_ms);
-	return list.count;
+	tracker_report_untested(&tracker, &list, now_ms);
+	return keep_outages();
 }
 
 static void

@@ -78,7 +78,9 @@ ends_with_a_success_of_its_kind(void)
 	(void)finish(&failure, 5, 10000);
 	CU_ASSERT_EQUAL(finish(&success, 599, 1000), 1);
 	CU_ASSERT_EQUAL(list.rows[0].flags, 0);
-	CU_ASSERT_EQUAL(finish(&success, 1, 1000), 1);
+	CU_ASSERT_EQUAL(finish(&success, 1, 1000), 0);
+	tracker_report_untested(&tracker, &list, now_ms);
+	CU_ASSERT_EQUAL(list.count, 1);
 	CU_ASSERT_EQUAL(list.rows[0].flags, FINDING_UNTESTED);
 	CU_ASSERT_EQUAL(finish(&failure, 1, 1000), 0);
 }
@@ -131,6 +133,19 @@ several_clients_make_it_major(void)
 	(void)finish(&failure, 1, 10000);
 	CU_ASSERT_EQUAL(list.rows[0].flags, FINDING_MAJOR);
 	(void)finish(&failure, 60, 10000);
+	CU_ASSERT_EQUAL(list.rows[0].flags, 0);
+}
+
+static void
+a_working_model_keeps_it_minor(void)
+{
+	begin();
+	for (int i = 0; i < 100; i++) {
+		failure.program[0] = i % 2 == 0 ? 'a' : 'b';
+		(void)finish(&success, 1, 0);
+		(void)finish(&failure, 1, 10000);
+	}
+	CU_ASSERT(list.count == 1 && list.rows[0].clients == 2);
 	CU_ASSERT_EQUAL(list.rows[0].flags, 0);
 }
 
@@ -189,7 +204,7 @@ a_flood_of_errors_hides_no_group(void)
 {
 	begin();
 	(void)finish(&failure, 5, 10000);
-	for (int i = 0; i < 10 * REJECTION_GROUPS; i++) {
+	for (int i = 0; i < 1000; i++) {
 		str_setf(failure.row.model, sizeof(failure.row.model), "%d", i);
 		CU_ASSERT_EQUAL(finish(&failure, 1, 1), 1);
 	}
@@ -204,6 +219,7 @@ static const struct suite_test tests[] = {
 	{ "quotes no misplaced key", quotes_no_misplaced_key },
 	{ "ignores occasional mistakes", ignores_occasional_mistakes },
 	{ "several clients make it major", several_clients_make_it_major },
+	{ "a working model keeps it minor", a_working_model_keeps_it_minor },
 	{ "refusals by the router stay minor",
 	    refusals_by_the_router_stay_minor },
 	{ "wrong keys and names stay minor", wrong_keys_and_names_stay_minor },

@@ -65,6 +65,13 @@ begin(int status)
 }
 
 static void
+begin_errors(void)
+{
+	begin(500);
+	failed.result = RESULT_BACKEND_ERROR;
+}
+
+static void
 begin_timeouts(double duration_ms)
 {
 	begin(0);
@@ -93,9 +100,9 @@ cancel_irregularly(double least_ms)
 }
 
 static void
-three_refusals_are_major(void)
+three_errors_are_major(void)
 {
-	begin(400);
+	begin_errors();
 	submit(&failed, 2, 3000);
 	CU_ASSERT_EQUAL(advance(60000), SILENT);
 	CU_ASSERT(list.count == 1 && list.rows[0].class == FAULT_NONE);
@@ -113,7 +120,7 @@ three_refusals_are_major(void)
 static void
 only_its_own_success_ends_a_streak(void)
 {
-	begin(400);
+	begin_errors();
 	CU_ASSERT_EQUAL(try_thrice(), MAJOR);
 	SET(served.program, "editor");
 	submit(&served, 20, 1000);
@@ -122,7 +129,7 @@ only_its_own_success_ends_a_streak(void)
 	submit(&served, 1, 1000);
 	CU_ASSERT(advance(0) == SILENT && list.count == 0);
 
-	begin(400);
+	begin_errors();
 	(void)try_thrice();
 	CU_ASSERT_EQUAL(advance(540000), SILENT);
 	CU_ASSERT(list.count == 1 && (list.rows[0].flags & FINDING_UNTESTED));
@@ -131,7 +138,7 @@ only_its_own_success_ends_a_streak(void)
 static void
 a_streak_and_its_group_are_one_finding(void)
 {
-	begin(400);
+	begin_errors();
 	submit(&failed, 10, 10000);
 	CU_ASSERT(advance(0) == MAJOR && list.count == 1);
 }
@@ -139,8 +146,7 @@ a_streak_and_its_group_are_one_finding(void)
 static void
 errors_count_whoever_is_to_blame(void)
 {
-	begin(500);
-	failed.result = RESULT_BACKEND_ERROR;
+	begin_errors();
 	CU_ASSERT_EQUAL(try_thrice(), MAJOR);
 	begin(503);
 	failed.result = RESULT_ROUTER_ERROR;
@@ -241,8 +247,9 @@ mistakes_probes_and_scanners_are_silent(void)
 	begin(404);
 	failed.result = RESULT_NO_MODEL;
 	SET(failed.row.model, "tinny");
-	CU_ASSERT_EQUAL(try_thrice(), SILENT);
-	CU_ASSERT(list.count == 1 && list.rows[0].count == 3);
+	submit(&failed, 2, 3000);
+	CU_ASSERT_EQUAL(advance(60000), SILENT);
+	CU_ASSERT(list.count == 1 && list.rows[0].count == 2);
 	submit(&served, 1, 0);
 	CU_ASSERT(advance(0) == SILENT && list.count == 0);
 
@@ -304,7 +311,7 @@ immediate_retries_are_one_try(void)
 		if (times_out)
 			begin_timeouts(15000);
 		else
-			begin(400);
+			begin_errors();
 		for (int try = 1; try <= 3; try++) {
 			submit(&failed, 1, 3000);
 			submit(&failed, 1, 500);
@@ -314,7 +321,7 @@ immediate_retries_are_one_try(void)
 		}
 	}
 	/* A client that never pauses is not making a single try. */
-	begin(400);
+	begin_errors();
 	submit(&failed, 30, 800);
 	CU_ASSERT_EQUAL(advance(0), MAJOR);
 }
@@ -324,10 +331,10 @@ a_flood_hides_no_streak(void)
 {
 	struct journal_entry other;
 
-	begin(400);
+	begin_errors();
 	other = failed;
-	for (int i = 0; i < 30 * STREAKS_MAX; i++) {
-		if (i % (10 * STREAKS_MAX) == 0)
+	for (int i = 0; i < 480; i++) {
+		if (i % 160 == 0)
 			submit(&failed, 1, 3000);
 		str_setf(other.row.key, sizeof(other.row.key), "%d", i);
 		submit(&other, 1, 0);
@@ -362,12 +369,129 @@ an_operators_cancellation_is_silent(void)
 	CU_ASSERT(advance(60000) == SILENT && list.count == 0);
 }
 
+static void
+three_refusals_are_minor(void)
+{
+	for (int i = 0; i < 4; i++) {
+		begin(i < 2 ? 400 : 404);
+		failed.verbatim = i % 2 == 1;
+		if (failed.row.status == 404) {
+			failed.result = RESULT_NO_MODEL;
+			SET(failed.row.model, "tinny");
+		}
+		CU_ASSERT_EQUAL(try_thrice(), MINOR);
+		CU_ASSERT_EQUAL(list.count, 1);
+		/* The client has given up, and is not refused any more. */
+		for (int minute = 0; minute < 30; minute++)
+			(void)advance(60000);
+		CU_ASSERT(worst == MINOR && list.count == 0);
+	}
+}
+
+static void
+ten_minutes_of_refusals_are_major(void)
+{
+	begin(400);
+	submit(&failed, 10, 60000);
+	CU_ASSERT(advance(30000) == MINOR && worst == MINOR);
+	/* Neither a query nor another program's success serves the client. */
+	served.inference = false;
+	served.result = RESULT_NEUTRAL;
+	SET(served.row.endpoint, "/api/tags");
+	submit(&served, 1, 0);
+	served.inference = true;
+	served.result = RESULT_SERVED;
+	SET(served.row.endpoint, "/api/embed");
+	SET(served.program, "editor");
+	submit(&served, 1, 0);
+	submit(&failed, 1, 30000);
+	CU_ASSERT(advance(8000) == MAJOR && list.count == 1);
+	CU_ASSERT_STRING_EQUAL(list.rows[0].client, "ann (chat)");
+	/* A success with any endpoint does. */
+	SET(served.program, "chat");
+	submit(&served, 1, 0);
+	CU_ASSERT_EQUAL(advance(0), MINOR);
+}
+
+static void
+a_new_or_served_clients_refusals_stay_minor(void)
+{
+	begin(400);
+	SET(failed.program, "script");
+	submit(&failed, 100, 60000);
+	CU_ASSERT_EQUAL(worst, MINOR);
+
+	begin(400);
+	SET(served.row.model, "other");
+	for (int i = 0; i < 10; i++) {
+		submit(&failed, 9, 60000);
+		submit(&served, 1, 0);
+	}
+	CU_ASSERT_EQUAL(worst, MINOR);
+}
+
+static void
+a_known_refusal_with_status_500_is_minor(void)
+{
+	begin_errors();
+	SET(failed.error.name, "batch_too_small");
+	CU_ASSERT_EQUAL(try_thrice(), MINOR);
+	/* The requests of other clients cause this error. */
+	SET(failed.error.name, "context_full");
+	CU_ASSERT_EQUAL(try_thrice(), MAJOR);
+}
+
+static void
+a_change_of_the_server_alerts_at_once(void)
+{
+	begin(400);
+	SET(failed.error.name, "prompt_too_long");
+	CU_ASSERT_EQUAL(try_thrice(), MINOR);
+	served.shape_tokens = 8000;
+	submit(&served, 1, 0);
+	CU_ASSERT_EQUAL(try_thrice(), MAJOR);
+}
+
+static void
+each_refused_client_gets_its_own_alert(void)
+{
+	struct journal_entry other;
+
+	begin(400);
+	SET(served.row.key, "bob");
+	submit(&served, 1, 0);
+	other = failed;
+	SET(other.row.key, "bob");
+	SET(served.row.key, "eve");
+	submit(&failed, 11, 60000);
+	for (int i = 0; i < 11; i++) {
+		submit(&failed, 1, 30000);
+		submit(&other, 1, 30000);
+		submit(&served, 1, 0);
+	}
+	CU_ASSERT_EQUAL(advance(8000), MAJOR);
+	CU_ASSERT_EQUAL_FATAL(list.count, 2);
+	CU_ASSERT(list.rows[0].flags & list.rows[1].flags & FINDING_MAJOR);
+	CU_ASSERT_STRING_NOT_EQUAL(list.rows[0].device, list.rows[1].device);
+}
+
 static const struct suite_test tests[] = {
+	{ "three refusals are minor", three_refusals_are_minor },
+	{ "ten minutes of refusals are major",
+	    ten_minutes_of_refusals_are_major },
+	{ "a new or served client's refusals stay minor",
+	    a_new_or_served_clients_refusals_stay_minor },
+	{ "a known refusal with status 500 is minor",
+	    a_known_refusal_with_status_500_is_minor },
+	{ "a change of the server alerts at once",
+	    a_change_of_the_server_alerts_at_once },
+	{ "each refused client gets its own alert",
+	    each_refused_client_gets_its_own_alert },
 	{ "an operator's cancellation is silent",
 	    an_operators_cancellation_is_silent },
 	{ "a path loses its secrets",
 	    a_path_loses_its_secrets },
-	{ "three refusals are major", three_refusals_are_major },
+	{ "three errors are major", three_errors_are_major },
 	{ "only its own success ends a streak",
 	    only_its_own_success_ends_a_streak },
 	{ "a streak and its group are one finding",
