@@ -262,10 +262,22 @@ is_due_to_deaths(const struct incident_member *deaths,
 	    deaths->row, other->row->known_error));
 }
 
+/* The device of such a fault has a hash of the client after its status. */
+static bool
+is_one_clients_mistake(const struct row_fault *fault)
+{
+	return str_has_prefix(fault->device, FINDING_STATUS) &&
+	    strchr(fault->device + strlen(FINDING_STATUS), '/') != NULL;
+}
+
 static bool
 shares_cause(const struct incident_member *lead,
     const struct incident_member *member)
 {
+	/* Only the lead of an incident causes an alert. */
+	if (is_one_clients_mistake(lead->fault) &&
+	    member->row->severity >= DROVER_SEVERITY_MAJOR)
+		return false;
 	if (is_prediction_of(lead, member))
 		return coincide(lead, member);
 	if ((lead->server != member->server && !lacks_server(lead, member)) ||

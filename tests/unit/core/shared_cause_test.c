@@ -199,6 +199,20 @@ break_setting(void)
 }
 
 static void
+each_refused_client_is_an_alert(void)
+{
+	begin();
+	open_fault(1, FAULT_REQUESTS_REJECTED, "n1", "status/404/9064c3");
+	open_fault(2, FAULT_REQUESTS_REJECTED, "n1", "status/404/a517db");
+	open_fault(3, FAULT_REQUESTS_REJECTED, "n1", "tiny");
+	for (int id = 1; id <= 3; id++)
+		diagnose(id, "error", "model not found");
+	CU_ASSERT_STRING_EQUAL(list_incidents(), "123");
+	CU_ASSERT_EQUAL(count_alerts(600), 3);
+	end();
+}
+
+static void
 one_cause_is_one_alert(void)
 {
 	const char *quotation;
@@ -678,6 +692,7 @@ static const struct suite_test tests[] = {
 	    silence_hides_only_what_was_reported },
 	{ "a client that blocks others is reported",
 	    client_that_blocks_others_is_reported },
+	{ "each refused client is an alert", each_refused_client_is_an_alert },
 	{ "a repair causes no alert", repair_causes_no_alert },
 	{ "an effect that outlasts a repair is reported",
 	    effect_that_outlasts_a_repair_is_reported },
