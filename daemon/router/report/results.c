@@ -1,5 +1,7 @@
 #include "router/report/results.h"
 
+#include <math.h>
+
 static enum request_rejecter
 find_rejecter(const struct journal_entry *entry)
 {
@@ -65,7 +67,7 @@ results_record(struct request_tracker *tracker, struct journal_entry *entry,
 		.tokens = entry->shape_tokens,
 		.cold = entry->facts.cold,
 		.wait_ms = row->wait,
-		.first_byte_ms = entry->first_byte_ms,
+		.first_byte_ms = fmax(entry->first_byte_ms, 0),
 		.duration_ms = row->duration,
 		.is_cut = entry->is_cut,
 		.failure = NULL,

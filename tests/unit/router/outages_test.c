@@ -1,4 +1,5 @@
 /* Which series of requests count as an outage, in virtual time. */
+#include <math.h>
 #include <string.h>
 
 #include "detect/fault.h"
@@ -18,7 +19,7 @@ finish(int count, enum request_result result, int status)
 {
 	entry.result = result;
 	entry.row.status = status;
-	entry.first_byte_ms = entry.row.ttft;
+	entry.first_byte_ms = result == RESULT_SERVED ? entry.row.ttft : NAN;
 	while (count-- > 0)
 		results_record(&tracker, &entry, now_ms += 1000);
 }
