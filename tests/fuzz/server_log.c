@@ -27,7 +27,7 @@ check_entry(void *context, const struct log_entry *entry)
 	struct log_entry copy;
 
 	++*(uint64_t *)context;
-	REQUIRE(!entry->is_marked && log_wire_read_entry(&copy, report));
+	REQUIRE(log_wire_read_entry(&copy, report));
 	REQUIRE(json_dumpb(report, NULL, 0, JSON_COMPACT) < LOG_REPORT_BYTES);
 	REQUIRE(copy.record.kind == entry->record.kind &&
 	    copy.record.error == entry->record.error);

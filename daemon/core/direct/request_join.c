@@ -431,7 +431,8 @@ report_request(struct request_join *join, const struct join_input *input,
 		    !survey.has_partner && report->status / 100 != 4 &&
 		    report->result != REPORT_CANCELLED &&
 		    log_running_doubt(&input->log->running,
-		    pairing_get_start_ns(report) - slack_ns,
+		    pairing_get_start_ns(report) - slack_ns +
+		    (int64_t)fmax(report->load_ms, 0) * NS_PER_MS,
 		    report->ended_ns + slack_ns)))
 			return true;
 	}

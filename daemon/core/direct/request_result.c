@@ -8,6 +8,8 @@
 
 /* Ollama needs less than this for a request without a prompt. */
 #define EMPTY_MS	500
+/* A runner that is stopped at once has a successor within this time. */
+#define SWAP_MS		1000
 /* The lines of a finished task can follow that of its request by this time. */
 #define PIPE_NS		(100 * NS_PER_MS)
 
@@ -121,7 +123,8 @@ request_result_adopt(struct pair_item *item, const struct pair_item *partner)
 	request->is_pooled = partner->is_done && !request->is_read;
 	if (!request->is_pooled)
 		take_figures(request, task);
-	if (!embeds && (!request->is_read || !(request->load_ms > 0)))
+	if (!embeds && !isnan(task->load_ms) &&
+	    (!request->is_read || !(request->load_ms > 0)))
 		request->load_ms = task->load_ms > request->duration_ms ?
 		    request->duration_ms : task->load_ms;
 	request->is_concurrent |= task->is_concurrent;
@@ -156,11 +159,13 @@ request_result_adopt(struct pair_item *item, const struct pair_item *partner)
 static bool
 is_preload(const struct request_report *request, const struct log_watch *log)
 {
+	int64_t launch_ms = log->status.launched_ms -
+	    request->ended_ns / NS_PER_MS;
+
 	return (strcmp(request->path, "/api/generate") == 0 ||
 	    strcmp(request->path, "/api/chat") == 0) &&
 	    (request->duration_ms < EMPTY_MS || request->load_ms > 0) &&
-	    log->status.launched_ms < request->ended_ns / NS_PER_MS +
-	    (request->load_ms > 0);
+	    (launch_ms < (request->load_ms > 0) || launch_ms > SWAP_MS);
 }
 
 /* Judge a request by the tasks among which its own must be, if it has one. */

@@ -118,10 +118,10 @@ list_items(struct pairing *running, const struct pairing *previous,
 	}
 }
 
-static const struct request_report *
+static struct request_report *
 find_task(const struct pairing *running, int64_t id)
 {
-	const struct pair_item *item;
+	struct pair_item *item;
 
 	PAIRING_EACH(item, running)
 		if (pair_is_task(item) && item->entry.record.id == id)
@@ -222,8 +222,7 @@ running_join_update(struct request_join *join, const struct join_input *input)
 {
 	struct pairing running = { .slack_ns = JOIN_SLACK_NS };
 	const struct drover_request_row *const *row = input->routed;
-	const struct request_report *task;
-	struct request_report *request;
+	struct request_report *request, *task;
 	struct pair_item *item;
 
 	list_items(&running, &join->running, input);
@@ -246,8 +245,11 @@ running_join_update(struct request_join *join, const struct join_input *input)
 			row++;
 			continue;
 		}
-		if (task != NULL)
+		if (task != NULL) {
 			take_progress(request, task);
+			model_name_shorten(task->model,
+			    report_get_model(request));
+		}
 		if (request->output_tokens > 0)
 			request->progress.phase = REPORT_WRITING;
 		else if (task == NULL)

@@ -209,7 +209,7 @@ direct_failures_record(struct direct_failures *failures,
 	struct request_failure failure = { .status = record->status,
 		.server = status->kind, .error = &error,
 		.address = record->client, .direct = true, .sent = true,
-		.asked_context = count_tokens(record->asked_context),
+		.asked_context = count_tokens(record->asked.context),
 		.has_timer = report_has_whole_seconds(record) };
 
 	if (is_irrelevant(record))

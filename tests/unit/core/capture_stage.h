@@ -43,7 +43,9 @@ static int64_t now_ms, next_id;
 
 /* What the reader and the log report at the next tick. */
 static struct capture_status port;
-static struct request_report running[4], logged[4], tasks[2];
+static struct request_report running[4];
+static struct log_entry logged[8];
+static struct log_watch log_watch;
 static size_t running_count;
 static bool is_stopped;
 /* The requests that each source has counted, and the last one. */
@@ -115,9 +117,8 @@ count_requests(void)
 			direct_failures_record(&failures, &status, report);
 	}
 	RECORD_EACH_RUNNING(report, &status)
-		if (!report->is_duplicate)
-			direct_counts_add_running(&counts,
-			    &entry.direct_traffic, "one", report);
+		direct_counts_add_running(&counts, &entry.direct_traffic, "one",
+		    report);
 	direct_counts_end(&counts);
 	direct_failures_report(&failures, &findings);
 }
@@ -133,9 +134,13 @@ advance(int seconds)
 		play_reader();
 		records_begin(&entry.records, &status, now_ms, WALL_NS);
 		capture_watch_update(&watch, &input);
-		capture_join_report(&watch.join, &(struct capture_join_input){
-		    &entry.records, &status, &entry.log, 1 });
-		entry.log.count = 0;
+		log_watch.horizon_ns = WALL_NS;
+		request_join_update(&watch.join, &(struct join_input){
+		    .records = &entry.records, .status = &status,
+		    .log = entry.log.state == SERVER_LOG_NONE ? NULL : &log_watch,
+		    .port = &watch.port, .is_followed = input.has_log,
+		    .listener = 1, .dead_model = "", .exited_model = "" });
+		log_watch.ready = 0;
 		count_requests();
 		waiting_read_record(&entry.waiting, &status, &entry.report);
 	}
@@ -157,8 +162,9 @@ start(enum server_log_state log)
 	input = (struct capture_watch_input){ .status = &status, .loop = &loop,
 		.socket = address.sun_path, .tick_ms = 1000, .poll_ms = 10000,
 		.is_suitable = true, .has_consent = true };
-	entry.log = (struct server_log){ .state = log, .records = logged,
-		.running = tasks, .has_progress = true };
+	entry.log = (struct server_log){ .state = log, .has_progress = true };
+	log_watch = (struct log_watch){ .is_ollama = true, .log = entry.log,
+		.entries = logged };
 	counts.node = failures.node = "n1";
 	now_ms = 3600000;
 	advance(10);
@@ -172,7 +178,8 @@ finish(void)
 	close(listener);
 	unlink(address.sun_path);
 	capture_watch_close(&watch);
-	capture_join_free(&watch.join);
+	request_join_free(&watch.join);
+	port_requests_free(&watch.port);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 	direct_counts_free(&counts);
@@ -220,11 +227,17 @@ make_waiting(const char *model)
 }
 
 static struct request_report *
+add_entry(struct log_entry *logged_entry)
+{
+	*logged_entry = (struct log_entry){ .record = log_wire_empty_record() };
+	return &logged_entry->record;
+}
+
+static struct request_report *
 log_request(const struct request_report *request)
 {
-	struct request_report *record = &logged[entry.log.count++];
+	struct request_report *record = add_entry(&logged[log_watch.ready++]);
 
-	*record = log_wire_empty_record();
 	record->result = request->result;
 	record->status = request->status;
 	record->path = request->path;
@@ -240,14 +253,33 @@ log_request(const struct request_report *request)
 static struct request_report *
 log_task(const struct request_report *request)
 {
-	struct request_report *task = &tasks[entry.log.running_count++];
+	struct request_report *task = add_entry(
+	    &log_watch.running.list[log_watch.running.count++]);
 
-	*task = log_wire_empty_record();
+	task->kind = REPORT_OF_TASK;
 	task->id = 1000 + request->id;
 	task->started_ns = request->started_ns + 20 * NS_PER_MS;
 	task->advanced_ns = task->ended_ns = WALL_NS + 50 * NS_PER_MS;
 	task->prompt_tokens = 900;
 	task->progress.read_share = 0.5;
+	return task;
+}
+
+/* Log the end of a request's task, which has read 900 tokens. */
+static struct request_report *
+end_task(const struct request_report *request)
+{
+	struct log_entry *logged_entry = &logged[log_watch.ready++];
+	struct request_report *task = add_entry(logged_entry);
+
+	log_watch.log.has_tokens = logged_entry->has_tasks = true;
+	task->kind = REPORT_OF_TASK;
+	task->id = 1000 + request->id;
+	task->started_ns = request->started_ns + 20 * NS_PER_MS;
+	task->advanced_ns = task->ended_ns = request->ended_ns;
+	task->prompt_tokens = 900;
+	task->output_tokens = request->output_tokens;
+	task->load_ms = 0;
 	return task;
 }
 
@@ -258,7 +290,9 @@ serve(int seconds)
 	struct request_report request;
 
 	while (seconds-- > 0) {
-		request = make_request("tiny", 1500);
+		request = make_request("tiny", 200);
+		request.started_ns += 500 * NS_PER_MS;
+		request.ended_ns += 500 * NS_PER_MS;
 		if (reader != -1 && !is_stopped && watch.poll != NULL &&
 		    request.started_ns > port.since_ns)
 			send_entry(&request, false);

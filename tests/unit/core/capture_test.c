@@ -68,7 +68,7 @@ a_late_log_counts_nothing_again(void)
 }
 
 static void
-the_log_supplies_lost_requests(void)
+a_loss_is_a_gap_beside_a_log(void)
 {
 	struct request_report lost, seen;
 
@@ -79,7 +79,7 @@ the_log_supplies_lost_requests(void)
 	send_entry(&seen, false);
 	(void)log_request(&seen);
 	(void)log_request(&lost);
-	CU_ASSERT(has_counted(2) && ended[SOURCE_LOG] == 1);
+	CU_ASSERT(has_counted(1) && watch.capture.has_gap);
 	finish();
 }
 
@@ -100,18 +100,6 @@ a_gap_in_a_stream_counts_it_once(void)
 	request.duration_ms += 25000;
 	(void)log_request(&request);
 	CU_ASSERT(has_counted(1));
-
-	request = make_request("tiny", 5000);
-	request.result = REPORT_UNKNOWN;
-	port.lost_ns = request.ended_ns;
-	send_entry(&request, false);
-	advance(25);
-	request.result = REPORT_FAILED;
-	request.ended_ns += 25 * NS_PER_S;
-	request.duration_ms += 25000;
-	(void)log_request(&request);
-	advance(2);
-	CU_ASSERT_EQUAL(last.result, REPORT_FAILED);
 	finish();
 }
 
@@ -160,18 +148,17 @@ a_handover_counts_tokens_once(void)
 
 	start(SERVER_LOG_FOLLOWED);
 	stream = running[running_count++] = make_request("tiny", 100);
-	running[0].output_tokens = 8;
-	log_task(&stream)->output_tokens = 5;
+	(void)log_task(&stream);
 	advance(2);
 	end_reader();
-	tasks[0].output_tokens = 15;
 	advance(4);
-	CU_ASSERT_EQUAL(counts.running_count, 1);
-	entry.log.running_count = 0;
+	CU_ASSERT_EQUAL(counts.running_count, 0);
+	log_watch.running.count = 0;
 	stream.ended_ns = WALL_NS;
 	stream.duration_ms = 6000;
-	log_request(&stream)->id = tasks[0].id;
-	CU_ASSERT(has_counted(1) && last.source == SOURCE_LOG);
+	(void)log_request(&stream);
+	(void)end_task(&stream);
+	CU_ASSERT(has_counted(1) && last.result == REPORT_UNKNOWN);
 	finish();
 }
 
@@ -189,7 +176,9 @@ an_exit_fails_a_request_once(void)
 	status.state = DROVER_BACKEND_STATE_DOWN;
 	advance(30);
 	status.state = DROVER_BACKEND_STATE_UP;
-	cut = log_request(&request);
+	cut = end_task(&request);
+	logged[0].is_cut_off = true;
+	cut->result = REPORT_UNKNOWN;
 	cut->started_ns = request.started_ns;
 	cut->ended_ns = WALL_NS;
 	CU_ASSERT(has_counted(1) && readers == 2);
@@ -210,7 +199,9 @@ a_late_log_repeats_no_exit(void)
 	status.state = DROVER_BACKEND_STATE_DOWN;
 	advance(30);
 	status.state = DROVER_BACKEND_STATE_UP;
-	cut = log_request(&request);
+	cut = end_task(&request);
+	logged[0].is_cut_off = true;
+	cut->result = REPORT_UNKNOWN;
 	cut->started_ns = request.ended_ns + NS_PER_S;
 	cut->ended_ns = WALL_NS;
 	CU_ASSERT(has_counted(1));
@@ -232,7 +223,9 @@ a_loss_repeats_no_earlier_request(void)
 	end_reader();
 	status.state = DROVER_BACKEND_STATE_DOWN;
 	advance(30);
-	cut = log_request(&request);
+	cut = end_task(&request);
+	logged[0].is_cut_off = true;
+	cut->result = REPORT_UNKNOWN;
 	cut->started_ns = request.started_ns;
 	cut->ended_ns = WALL_NS;
 	CU_ASSERT(has_counted(1));
@@ -360,32 +353,70 @@ a_burst_is_read_between_ticks(void)
 }
 
 static void
-the_log_adds_its_details(void)
+a_task_adds_its_details(void)
+{
+	struct request_report request, *task;
+
+	start(SERVER_LOG_FOLLOWED);
+	request = make_request("tiny", 3000);
+	request.is_estimated = true;
+	send_entry(&request, false);
+	task = end_task(&request);
+	task->load_ms = 700;
+	task->is_truncated = true;
+	task->sent_tokens = 9000;
+	task->kept_tokens = 900;
+	CU_ASSERT(has_counted(1) && last.source == SOURCE_CAPTURE);
+	CU_ASSERT(last.is_truncated && last.load_ms == 700);
+	CU_ASSERT(last.prompt_tokens == 900 && !last.is_estimated);
+	CU_ASSERT_EQUAL(counts.requests[0].ttft, 40);
+	/* Either task may be that of either request. */
+	for (int i = 0; i < 2; i++) {
+		request = make_request("tiny", 3000);
+		request.is_estimated = true;
+		send_entry(&request, false);
+		(void)end_task(&request);
+	}
+	CU_ASSERT(has_counted(3));
+	CU_ASSERT(last.prompt_tokens == 7 && last.is_estimated);
+	finish();
+}
+
+static void
+an_older_log_adds_a_truncation(void)
 {
 	struct request_report request, *record;
 
 	start(SERVER_LOG_FOLLOWED);
 	request = make_request("tiny", 3000);
 	send_entry(&request, false);
-	advance(2);
 	record = log_request(&request);
-	record->load_ms = 700;
 	record->is_truncated = true;
 	record->sent_tokens = 9000;
 	record->kept_tokens = 7;
 	CU_ASSERT(has_counted(1) && last.source == SOURCE_CAPTURE);
-	CU_ASSERT(last.is_truncated && last.load_ms == 700);
-	CU_ASSERT_EQUAL(counts.requests[0].ttft, 40);
-	/* The load may be that of either model. */
-	request = make_request("tiny", 3000);
-	send_entry(&request, false);
-	log_request(&request)->load_ms = 700;
-	request = make_request("other", 3000);
-	send_entry(&request, false);
-	log_request(&request)->load_ms = 700;
-	advance(1);
-	CU_ASSERT(ended[SOURCE_CAPTURE] == 3 &&
-	    counts.requests[1].why[0] == 'd');
+	CU_ASSERT(last.is_truncated && last.sent_tokens == 9000);
+	finish();
+}
+
+/* The client has had 20 tokens, and then nothing during a long tool call. */
+static void
+the_runner_shows_held_tokens(void)
+{
+	const struct direct_running *first = counts.running;
+
+	start(SERVER_LOG_FOLLOWED);
+	running[running_count++] = make_request("tiny", 100);
+	log_task(&running[0])->output_tokens = 800;
+	advance(2);
+	running[running_count++] = make_waiting("tiny");
+	running[1].started_ns += 500 * NS_PER_MS;
+	advance(3);
+	CU_ASSERT_FATAL(counts.running_count == 2);
+	CU_ASSERT(first[0].row.tokens == 800);
+	CU_ASSERT(first[0].progress.phase == DROVER_REQUEST_PHASE_WRITING);
+	CU_ASSERT(first[1].progress.phase == DROVER_REQUEST_PHASE_WAITING);
+	CU_ASSERT_STRING_EQUAL(first[1].progress.behind, first[0].row.id);
 	finish();
 }
 
@@ -400,8 +431,11 @@ progress_needs_a_single_owner(void)
 	CU_ASSERT_EQUAL(counts.running[0].progress.prompt_read, 50);
 	CU_ASSERT_STRING_EQUAL(counts.running[0].progress.program, "chat");
 	CU_ASSERT_STRING_EQUAL(counts.running[0].row.key, "10.0.0.9");
-	running[running_count] = running[0];
-	running[running_count++].id = ++next_id;
+	/* Two other requests start together, and one of them gets a task. */
+	running_count = log_watch.running.count = 0;
+	running[running_count++] = make_waiting("tiny");
+	running[running_count++] = make_waiting("tiny");
+	(void)log_task(&running[0]);
 	advance(1);
 	CU_ASSERT_FATAL(counts.running_count == 2);
 	CU_ASSERT(isnan(counts.running[0].progress.prompt_read));
@@ -424,7 +458,7 @@ only_a_task_can_stall(void)
 	advance(10);
 	CU_ASSERT(entry.waiting.has_stalled && work->requests == 1);
 	/* A retry that the engine never begins does not show a recovery. */
-	running_count = entry.log.running_count = 0;
+	running_count = log_watch.running.count = 0;
 	retry = make_waiting("tiny");
 	retry.result = REPORT_CANCELLED;
 	send_entry(&retry, false);
@@ -668,7 +702,7 @@ static const struct suite_test tests[] = {
 	{ "consent switches the source", consent_switches_the_source },
 	{ "the log stands in for a reader", the_log_stands_in_for_a_reader },
 	{ "a late log counts nothing again", a_late_log_counts_nothing_again },
-	{ "the log supplies lost requests", the_log_supplies_lost_requests },
+	{ "a loss is a gap beside a log", a_loss_is_a_gap_beside_a_log },
 	{ "a gap in a stream counts it once",
 	    a_gap_in_a_stream_counts_it_once },
 	{ "a new URL gets a new reader", a_new_url_gets_a_new_reader },
@@ -687,7 +721,9 @@ static const struct suite_test tests[] = {
 	{ "an obstacle leaves the server to its log",
 	    an_obstacle_leaves_the_server_to_its_log },
 	{ "a burst is read between ticks", a_burst_is_read_between_ticks },
-	{ "the log adds its details", the_log_adds_its_details },
+	{ "a task adds its details", a_task_adds_its_details },
+	{ "an older log adds a truncation", an_older_log_adds_a_truncation },
+	{ "the runner shows held tokens", the_runner_shows_held_tokens },
 	{ "progress needs a single owner", progress_needs_a_single_owner },
 	{ "only a task can stall", only_a_task_can_stall },
 	{ "invented names are bounded", invented_names_are_bounded },

@@ -212,8 +212,10 @@ run(int seconds)
 		run_canary();
 		judge();
 		world.task.ended_ns = now_ns();
-		sources_add_logged_running(&world.records, &world.task,
-		    world.is_logged, world.shows_progress);
+		world.records.shows_progress |= world.shows_progress;
+		world.task.stage = REQUEST_STARTED;
+		if (world.is_logged)
+			sources_add_task(&world.records, &world.task);
 		waiting_read_record(&world.waiting, &world.status,
 		    &world.report);
 		if (world.verdict.kind != HANG_NONE)

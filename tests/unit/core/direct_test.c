@@ -47,8 +47,9 @@ advance(int seconds)
 		direct_counts_begin(&counts, now_ms, WALL_NS);
 		if (entry.direct_traffic.coverage == DROVER_COVERAGE_COUNTERS)
 			direct_counts_add_excess(&counts, &entry, &status);
-		sources_add_logged_running(&entry.records, &running,
-		    running.id != 0, !is_old);
+		entry.records.shows_progress |= !is_old;
+		if (running.id != 0)
+			sources_add_logged_running(&entry.records, &running);
 		RECORD_EACH_RUNNING(report, &status)
 			direct_counts_add_running(&counts,
 			    &entry.direct_traffic, status.name, report);

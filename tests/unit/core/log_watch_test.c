@@ -1,5 +1,5 @@
 /* Test the core's side of a followed log, in virtual time. */
-#include "core/direct/log_watch.h"
+#include "core/direct/request_join.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -14,24 +14,34 @@ static struct backend_model models[2];
 static struct backend_status status;
 static struct log_watch watch;
 static struct log_watch_input input;
+static struct request_join join;
+static struct port_requests port;
+static struct replica_records records;
+static struct join_input joined;
 static struct request_report last;
 static int follower = -1;
 
-/* Return the number of records of some ticks. */
+/* Return the number of requests of some ticks, for which no task is awaited. */
 static size_t
 run(int seconds)
 {
+	const struct request_report *ended;
 	size_t count = 0;
 
 	while (seconds-- > 0) {
 		input.now_ms += MS_PER_S;
 		input.own.now_ns += NS_PER_S;
 		watch.reported_ms = input.now_ms;
+		records_begin(&records, &status, input.now_ms,
+		    input.own.now_ns);
 		log_watch_update(&watch, &input);
-		status.value[BACKEND_METRIC_probes] += watch.wants_models;
-		count += watch.log.count;
-		if (watch.log.count > 0)
-			last = watch.log.records[watch.log.count - 1];
+		watch.horizon_ns = INT64_MAX;
+		request_join_update(&join, &joined);
+		status.value[BACKEND_METRIC_probes] += join.wants_models;
+		RECORD_EACH_ENDED(ended, &status) {
+			last = *ended;
+			count++;
+		}
 	}
 	return count;
 }
@@ -54,6 +64,11 @@ static void
 begin(enum drover_backend_kind kind)
 {
 	log_watch_close(&watch);
+	request_join_free(&join);
+	memset(&join, 0, sizeof(join));
+	joined = (struct join_input){ .records = &records, .status = &status,
+		.log = &watch, .port = &port, .dead_model = "",
+		.exited_model = "" };
 	watch = (struct log_watch){
 		.is_ollama = kind == DROVER_BACKEND_KIND_OLLAMA };
 	connect_follower();
@@ -81,6 +96,14 @@ report(json_t *object)
 }
 
 static void
+send_entry(struct log_entry entry)
+{
+	if (entry.record.ended_ns == 0)
+		entry.record.ended_ns = entry.position.ns;
+	report(log_wire_pack_entry(&entry));
+}
+
+static void
 report_status(bool has_skipped)
 {
 	report(log_wire_pack_status(&(struct log_status){ .position.ns = 1,
@@ -91,12 +114,17 @@ report_status(bool has_skipped)
 static void
 report_entry(struct log_entry entry, double tokens)
 {
+	enum report_kind kind = entry.record.kind;
+
 	entry.record = log_wire_empty_record();
+	entry.record.kind = kind;
+	entry.record.started_ns = kind != REPORT_OF_TASK ? 0 :
+	    input.own.now_ns - 2 * NS_PER_S;
 	entry.record.duration_ms = 2000;
 	entry.record.load_ms = 0;
 	entry.record.output_tokens = tokens;
 	entry.position.ns = input.own.now_ns;
-	report(log_wire_pack_entry(&entry));
+	send_entry(entry);
 }
 
 static void
@@ -201,9 +229,8 @@ name_embedding_model(bool has_tasks)
 
 	entry.record.path = "/api/embed";
 	entry.record.duration_ms = entry.record.load_ms = 0;
-	/* In a burst, a neighbour can get the request's tokens. */
-	entry.has_tasks = has_tasks;
-	report(log_wire_pack_entry(&entry));
+	watch.log.has_tokens = entry.has_tasks = has_tasks;
+	send_entry(entry);
 	CU_ASSERT(run(1) == 1 || run(2) == 1);
 	return last.model;
 }
@@ -225,10 +252,10 @@ chat_model_does_not_embed(void)
 static size_t
 count_cut_task(int64_t launched_ns)
 {
-	report(log_wire_pack_entry(&(struct log_entry){ .has_run = true,
+	send_entry((struct log_entry){ .has_run = true,
 	    .is_cut_off = true, .position.ns = input.own.now_ns,
-	    .record = { .path = "", .id = launched_ns,
-	    .started_ns = launched_ns } }));
+	    .record = { .path = "", .id = launched_ns, .kind = REPORT_OF_TASK,
+	    .result = REPORT_UNKNOWN, .started_ns = launched_ns } });
 	return run(3);
 }
 
@@ -252,13 +279,13 @@ cut_task_may_be_routed(void)
 static size_t
 count_running(int64_t started_ns, int64_t advanced_ns)
 {
-	report(log_wire_pack_entry(&(struct log_entry){ .has_run = true,
+	send_entry((struct log_entry){ .has_run = true,
 	    .is_running = true, .position.ns = input.own.now_ns,
 	    .record = { .path = "", .id = started_ns, .started_ns = started_ns,
-	    .advanced_ns = advanced_ns } }));
+	    .kind = REPORT_OF_TASK, .advanced_ns = advanced_ns } });
 	report_status(false);
-	CU_ASSERT(watch.log.count == 0);
-	return watch.log.running_count;
+	CU_ASSERT(records.ended_count == 0);
+	return records.running_count;
 }
 
 static void
@@ -269,12 +296,12 @@ running_task_may_be_routed(void)
 	begin(DROVER_BACKEND_KIND_OLLAMA);
 	started_ns = input.own.now_ns;
 	CU_ASSERT_FATAL(count_running(started_ns, started_ns) == 1);
-	CU_ASSERT_STRING_EQUAL(watch.log.running[0].model, "a");
+	CU_ASSERT_STRING_EQUAL(records.running[0].model, "a");
 	/* A later plan changes neither the task nor its failure. */
 	input.own.has_plan = true;
 	CU_ASSERT(count_running(started_ns, started_ns) == 1);
 	report_status(false);
-	CU_ASSERT(watch.log.running_count == 0);
+	CU_ASSERT(records.running_count == 0);
 	CU_ASSERT(count_cut_task(started_ns) == 1);
 	started_ns = input.own.now_ns;
 	CU_ASSERT(count_running(started_ns, started_ns) == 0);
@@ -295,10 +322,10 @@ running_task_may_be_routed(void)
 static enum report_outcome
 judge_unknown(int64_t loading_ms)
 {
-	report(log_wire_pack_entry(&(struct log_entry){
+	send_entry((struct log_entry){
 	    .position.ns = input.own.now_ns, .loading_ms = loading_ms,
 	    .record = { .path = "", .result = REPORT_UNKNOWN, .status = 500,
-	    .duration_ms = 400 } }));
+	    .duration_ms = 400 } });
 	CU_ASSERT(run(3) == 1);
 	return last.result;
 }
@@ -320,23 +347,29 @@ error_without_runner_is_a_failure(void)
 	CU_ASSERT(judge_unknown(0) == REPORT_UNKNOWN);
 }
 
-/* Judge a request to the model "a", with a death this long after its end. */
+/* Judge a stream of "a" that is cut, with a death this long after its end. */
 static enum report_outcome
-judge_silent(bool awaits_exit, int death_s, const char *dead_model)
+judge_silent(bool is_swapped, int death_s, const char *dead_model)
 {
-	int64_t ended_ns = input.own.now_ns;
+	int64_t ended_ns;
 	size_t count;
 
-	input.died_ns = 0;
+	joined.died_ns = 0;
+	for (int i = 0; i < 15; i++)
+		report_status(false);
+	ended_ns = input.own.now_ns;
 	(void)run(2);
-	report(log_wire_pack_entry(&(struct log_entry){ .position.ns = ended_ns,
-	    .blob = 1, .has_run = true, .awaits_exit = awaits_exit,
-	    .record = { .path = "", .result = REPORT_UNKNOWN, .status = 200,
-	    .duration_ms = 9000 } }));
+	watch.status.launched_ms = is_swapped ? ended_ns / NS_PER_MS : 0;
+	send_entry((struct log_entry){ .position.ns = ended_ns, .blob = 1,
+	    .has_run = true, .has_tasks = true, .record = { .path = "",
+	    .kind = REPORT_OF_TASK, .result = REPORT_UNKNOWN,
+	    .started_ns = ended_ns - NS_PER_S, .advanced_ns = ended_ns } });
+	send_entry((struct log_entry){ .position.ns = ended_ns, .has_run = true,
+	    .record = { .path = "", .status = 200, .duration_ms = 9000 } });
 	/* The verdict on the exit can follow the record. */
 	count = run(3);
-	input.died_ns = ended_ns + death_s * NS_PER_S;
-	input.dead_model = dead_model;
+	joined.died_ns = ended_ns + death_s * NS_PER_S;
+	joined.dead_model = dead_model;
 	CU_ASSERT(count + run(2) == 1);
 	return last.result;
 }
@@ -345,17 +378,38 @@ static void
 death_fails_its_request(void)
 {
 	begin(DROVER_BACKEND_KIND_OLLAMA);
-	CU_ASSERT(judge_silent(true, 1, "a") == REPORT_FAILED);
+	CU_ASSERT(judge_silent(false, 1, "a") == REPORT_FAILED);
 	CU_ASSERT(last.has_server_error);
 	CU_ASSERT(last.error == known_error_find("runner_exited"));
-	CU_ASSERT(judge_silent(true, 0, "") == REPORT_FAILED);
-	CU_ASSERT(judge_silent(false, 1, "a") == REPORT_UNKNOWN);
-	CU_ASSERT(judge_silent(true, 1, "b") == REPORT_UNKNOWN);
-	CU_ASSERT(judge_silent(true, -5, "a") == REPORT_UNKNOWN);
-	CU_ASSERT(judge_silent(true, 5, "a") == REPORT_UNKNOWN);
+	CU_ASSERT(judge_silent(false, 0, "") == REPORT_FAILED);
+	CU_ASSERT(judge_silent(true, 1, "a") == REPORT_UNKNOWN);
+	CU_ASSERT(judge_silent(false, 1, "b") == REPORT_UNKNOWN);
+	CU_ASSERT(judge_silent(false, -5, "a") == REPORT_UNKNOWN);
+	CU_ASSERT(judge_silent(false, 5, "a") == REPORT_UNKNOWN);
 	/* Ollama has stopped the request's runner. */
 	models[0].state = DROVER_MODEL_STATE_STORED;
-	CU_ASSERT(judge_silent(true, 1, "a") == REPORT_UNKNOWN);
+	CU_ASSERT(judge_silent(false, 1, "a") == REPORT_UNKNOWN);
+}
+
+/* A log without tasks has status 200 for a stream that dies with its runner. */
+static enum report_outcome
+judge_beside_exit(int exit_s, const char *model)
+{
+	joined.exited_ns = input.own.now_ns + exit_s * NS_PER_S;
+	joined.exited_model = model;
+	report_entry((struct log_entry){ .has_run = true, .blob = 1 }, NAN);
+	CU_ASSERT(run(1) == 1);
+	return last.result;
+}
+
+static void
+exit_leaves_result_unknown(void)
+{
+	begin(DROVER_BACKEND_KIND_OLLAMA);
+	CU_ASSERT(judge_beside_exit(1, "a") == REPORT_UNKNOWN);
+	CU_ASSERT(judge_beside_exit(1, "") == REPORT_UNKNOWN);
+	CU_ASSERT(judge_beside_exit(1, "b") == REPORT_SERVED);
+	CU_ASSERT(judge_beside_exit(-2, "a") == REPORT_SERVED);
 }
 
 /* A client can use a cloud model that the server does not list. */
@@ -379,11 +433,12 @@ load_names_model(void)
 	NAMES("", .has_run = true, .blob = 2);
 	report_entry((struct log_entry){ .has_run = true, .blob = 2 }, 1);
 	report_entry((struct log_entry){ .has_run = true, .blob = 1 }, 1);
-	CU_ASSERT(run(1) == 0 && watch.wants_models);
-	CU_ASSERT(log_watch_get_position(&watch)->ns < watch.position.ns);
+	CU_ASSERT(run(1) == 0 && join.wants_models);
+	CU_ASSERT(request_join_get_position(&join, &watch)->ns <
+	    watch.position.ns);
 	status.model_count = 2;
 	CU_ASSERT_FATAL(run(1) == 2);
-	CU_ASSERT_STRING_EQUAL(watch.log.records[0].model, "b");
+	CU_ASSERT_STRING_EQUAL(records.ended[0].model, "b");
 	/* The second model is a copy of the first. */
 	models[1].blob = 1;
 	NAMES("a", .has_run = true, .blob = 1, .loading_ms = 1010 * MS_PER_S);
@@ -392,31 +447,10 @@ load_names_model(void)
 }
 
 static void
-expiry_names_model(void)
-{
-	const int64_t kept_ns = 300 * NS_PER_S;
-
-	begin(DROVER_BACKEND_KIND_OLLAMA);
-	models[1].state = DROVER_MODEL_STATE_LOADED;
-	models[1].expires_ns = input.own.now_ns + kept_ns;
-	NAMES("b", .has_run = true, .window_ms = 250);
-	/* The next request ends exactly one minute later. */
-	for (int i = 0; i < 58; i++)
-		report_status(false);
-	NAMES("", .has_run = true, .window_ms = 250);
-	models[0].expires_ns = input.own.now_ns + kept_ns - NS_PER_S;
-	NAMES("", .has_run = true, .window_ms = 250);
-	models[0].expires_ns = input.own.now_ns + kept_ns;
-	models[1].expires_ns = models[0].expires_ns + 1;
-	NAMES("", .has_run = true, .window_ms = 250);
-	models[0].expires_ns = input.own.now_ns + kept_ns;
-	NAMES("", .has_run = true);
-}
-
-static void
 report_task(double tokens)
 {
-	report_entry((struct log_entry){ .has_run = true }, tokens);
+	report_entry((struct log_entry){ .has_run = true,
+	    .record.kind = REPORT_OF_TASK }, tokens);
 }
 
 static void
@@ -428,7 +462,7 @@ own_tasks_are_removed(void)
 	report_task(CANARY_TOKENS);
 	CU_ASSERT(run(1) == 0);
 	input.own.canary_ns = input.own.now_ns;
-	input.own.routed[0] = (struct own_task){ input.own.now_ns, 40 };
+	input.own.routed[0] = (struct own_task){ input.own.now_ns, 40, 0 };
 	input.own.routed_count = 1;
 	input.own.ended++;
 	CU_ASSERT(run(3) == 1 && last.output_tokens == 30);
@@ -436,8 +470,9 @@ own_tasks_are_removed(void)
 	report_task(50);
 	report_task(50);
 	report_task(60);
-	input.own.routed[0] = (struct own_task){ input.own.now_ns, 50 };
-	input.own.routed[1] = (struct own_task){ input.own.now_ns + 1, 60 };
+	input.own.routed[0] = (struct own_task){ input.own.now_ns, 50, 0 };
+	input.own.routed[1] = (struct own_task){ input.own.now_ns + 1, 60,
+		0 };
 	input.own.routed_count = 2;
 	input.own.ended += 2;
 	CU_ASSERT(run(4) == 1 && last.output_tokens == 50);
@@ -451,6 +486,17 @@ own_tasks_are_removed(void)
 	(void)run(20);
 	report_task(0);
 	CU_ASSERT(run(4) == 1);
+	/* A routed completion has three prompts that end at different times. */
+	input.own.batch_ns = input.own.now_ns - 2 * NS_PER_S;
+	report_task(5);
+	CU_ASSERT(run(5) == 0);
+	report_task(6);
+	report_task(7);
+	input.own.routed[0] = (struct own_task){ input.own.now_ns, 18,
+		input.own.batch_ns };
+	input.own.batch_ns = 0;
+	input.own.ended++;
+	CU_ASSERT(run(20) == 0);
 	input.own.has_plan = true;
 	report_task(50);
 	CU_ASSERT(run(20) == 0);
@@ -494,9 +540,10 @@ cut_task_keeps_its_identity(void)
 	entry.record.started_ns = started_ns = input.own.now_ns;
 	(void)run(9);
 	entry.record.advanced_ns = entry.position.ns = input.own.now_ns;
+	entry.record.kind = REPORT_OF_TASK;
 	entry.record.id = id;
 	entry.record.progress.read_tokens = 23;
-	report(log_wire_pack_entry(&entry));
+	send_entry(entry);
 	report_status(false);
 	/* The next follower reads the task's last lines at a later time. */
 	log_running_clear(&watch.running);
@@ -504,20 +551,21 @@ cut_task_keeps_its_identity(void)
 	(void)run(4);
 	entry.is_running = false;
 	entry.is_cut_off = true;
+	entry.record.result = REPORT_UNKNOWN;
 	entry.record.progress.read_tokens = NAN;
 	entry.record.started_ns = entry.record.advanced_ns = entry.position.ns =
 	    input.own.now_ns;
 	entry.record.id = id + LOG_TASK_NUMBERS + 1;
-	report(log_wire_pack_entry(&entry));
+	send_entry(entry);
 	CU_ASSERT(run(3) == 1 && last.id != id && last.model[0] == '\0');
 	entry.record.id = id + LOG_TASK_NUMBERS;
-	report(log_wire_pack_entry(&entry));
-	CU_ASSERT(run(1) == 1 && last.id == id);
+	send_entry(entry);
+	CU_ASSERT(run(3) == 1 && last.id == id);
 	CU_ASSERT(last.started_ns == started_ns && last.duration_ms == 9000);
 	CU_ASSERT(last.prompt_tokens == 23);
 	CU_ASSERT_STRING_EQUAL(last.model, "a");
 	/* A later runner uses the same number for another task. */
-	report(log_wire_pack_entry(&entry));
+	send_entry(entry);
 	CU_ASSERT(run(3) == 1 && last.id != id);
 }
 
@@ -537,7 +585,8 @@ static const struct suite_test tests[] = {
 	    error_without_runner_is_a_failure },
 	{ "a runner's death fails its request", death_fails_its_request },
 	{ "a load names a new or copied model", load_names_model },
-	{ "a new expiry names one of two models", expiry_names_model },
+	{ "any exit leaves a result without a task unknown",
+	    exit_leaves_result_unknown },
 	{ "drover's tasks in llama-server are removed", own_tasks_are_removed },
 };
 

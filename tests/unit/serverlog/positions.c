@@ -84,7 +84,8 @@ static void
 read_journal(size_t lines)
 {
 	for (size_t i = 0; i < lines; i++)
-		add(0, journal[i]);
+		add(MAX(MS_PER_S * strtol(journal[i], NULL, 10) - chain.now_ms,
+		    0), journal[i]);
 	log_tracker_advance(&tracker, tracker.now.ms);
 }
 
@@ -93,13 +94,11 @@ static void
 replace_follower(void)
 {
 	json_t *position = log_wire_pack_position(&tracker.status.position);
-	size_t earlier = count;
 
-	begin(LOG_FRAMING_JOURNAL);
+	begin_follower(LOG_FRAMING_JOURNAL);
 	CU_ASSERT(log_wire_read_position(&splitter.position, position));
 	json_decref(position);
-	tracker.position = splitter.position;
-	count = earlier;
+	tracker.status.position = tracker.position = splitter.position;
 }
 
 static void

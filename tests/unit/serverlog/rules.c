@@ -19,10 +19,20 @@ only_direct_inference(void)
 	    LAUNCH(1) FINISH(1, 900, 50) ACCESS(200, "1s", "/api/chat?drover")
 	    LAUNCH(2) FINISH(2, 800, 5)
 	    ACCESS(200, "1m2s", "/v1/messages?beta=true")) == 1);
-	CU_ASSERT(records[0].output_tokens == 5);
 	CU_ASSERT(records[0].duration_ms == 62000);
-	CU_ASSERT(tracker.status.marked == 2);
-	CU_ASSERT(tracker.status.marked_errors == 1);
+	/* The other task may be the routed one, so the tokens are unknown. */
+	CU_ASSERT(isnan(records[0].output_tokens) && !records[0].is_pooled);
+	CU_ASSERT(lone_count == 0);
+}
+
+static double
+sum_lone_tokens(void)
+{
+	double sum = 0;
+
+	for (size_t i = 0; i < lone_count; i++)
+		sum += lone_tasks[i].output_tokens;
+	return sum;
 }
 
 static void
@@ -40,14 +50,11 @@ swapped_lines(void)
 	    CHAT(200, "20ms") "srv        update:    - prompt 0x1"
 	    FINISH(1, 900, 50)) == 2);
 	CU_ASSERT(records[0].output_tokens + records[1].output_tokens == 55);
-	CU_ASSERT(records[1].cached_tokens == 43);
-	CU_ASSERT(parse(CHAT(200, "30ms") LAUNCH(1) FINISH(1, 20, 5)
-	    LAUNCH(2) FINISH(2, 9, 6) CHAT(200, "40ms")) == 2);
-	CU_ASSERT(records[0].output_tokens == 5);
+	CU_ASSERT(records[0].cached_tokens == 43);
 	/* Two runners use the same number. */
 	CU_ASSERT(parse(LAUNCH(1) LAUNCH(1) FINISH(1, 90, 5) FINISH(1, 900, 50)
 	    CHAT(200, "1s") CHAT(200, "100ms")) == 2);
-	CU_ASSERT(records[0].output_tokens == 50);
+	CU_ASSERT(records[0].output_tokens == 50 && records[0].is_estimated);
 	CU_ASSERT(records[1].output_tokens == 5);
 	CU_ASSERT(parse(CHAT(500, "1s") MESSAGE("INFO", "sched.go",
 	    "\"Load failed\" error=\"x\"")) == 1);
@@ -55,21 +62,52 @@ swapped_lines(void)
 }
 
 static void
+requests_that_end_together(void)
+{
+	CU_ASSERT(parse(LOAD LOADED(0.01) ALONE LAUNCH(1) LAUNCH(2)
+	    FINISH(1, 20, 5) FINISH(2, 9, 6) CHAT(200, "30ms")
+	    CHAT(200, "40ms")) == 2);
+	for (size_t i = 0; i < count; i++) {
+		CU_ASSERT(records[i].result == REPORT_SERVED);
+		CU_ASSERT(isnan(records[i].output_tokens));
+		CU_ASSERT_STRING_EQUAL(records[i].model, "a:latest");
+	}
+	CU_ASSERT_FATAL(lone_count == 2 && sum_lone_tokens() == 11);
+	CU_ASSERT_STRING_EQUAL(lone_tasks[0].model, "a:latest");
+	CU_ASSERT_STRING_EQUAL(lone_tasks[0].client, "127.0.0.1");
+	/* Either client may be the one that has left. */
+	CU_ASSERT(parse(LAUNCH(1) LAUNCH(2) FINISH(1, 20, 5) CHAT(200, "30ms")
+	    CHAT(200, "40ms") CANCEL(2) RELEASE(2, 9)) == 2);
+	CU_ASSERT(records[0].result == REPORT_UNKNOWN);
+	CU_ASSERT(records[1].result == REPORT_UNKNOWN);
+}
+
+static void
 late_output(void)
 {
 	begin(LOG_FRAMING_FILE);
-	add(0, CHAT(200, "9ms"));
+	add(0, LAUNCH(0) CHAT(200, "9ms") FINISH(0, 3, 6));
+	add(9000, CHAT(200, "9ms"));
 	add(1200, LAUNCH(1) FINISH(1, 3, 6));
-	CU_ASSERT(finish() == 1 && records[0].output_tokens == 6);
+	CU_ASSERT(finish() == 2 && records[1].output_tokens == 6);
 	begin(LOG_FRAMING_FILE);
 	add(0, LAUNCH(1) FINISH(1, 3, 6));
 	add(1200, CHAT(200, "9ms"));
 	CU_ASSERT(finish() == 1 && records[0].output_tokens == 6);
-	/* A preload does not get the task of the request that follows it. */
-	begin(LOG_FRAMING_FILE);
-	add(0, CHAT(200, "9ms"));
-	add(1200, LAUNCH(1) FINISH(1, 3, 6) CHAT(200, "8ms"));
-	CU_ASSERT(finish() == 1 && records[0].duration_ms == 8);
+}
+
+#define INPUT(task, tokens)	LAUNCH(task) RELEASE(task, tokens)
+#define EMBED(duration)		ACCESS(200, duration, "/api/embed")
+
+static void
+inputs_of_embeddings(void)
+{
+	CU_ASSERT(parse(INPUT(1, 7) INPUT(2, 8) EMBED("1s") INPUT(3, 9)) == 1);
+	CU_ASSERT(records[0].prompt_tokens == 24 && lone_count == 0);
+	CU_ASSERT(parse(INPUT(1, 7) INPUT(2, 8) EMBED("1s") INPUT(3, 9)
+	    EMBED("1s")) == 2);
+	CU_ASSERT(isnan(records[0].prompt_tokens) && records[0].is_pooled);
+	CU_ASSERT(lone_count == 1 && lone_tasks[0].prompt_tokens == 24);
 }
 
 static void
@@ -85,7 +123,7 @@ cancelled_embedding(void)
 	CU_ASSERT(parse(ACCESS(400, "1s", "/api/embed")
 	    ACCESS(400, "9ms", "/api/embed") CHAT(400, "1s")) == 3);
 	CU_ASSERT(records[0].result == REPORT_UNKNOWN);
-	CU_ASSERT(records[1].result == REPORT_CLIENT_ERROR);
+	CU_ASSERT(records[1].result == REPORT_UNKNOWN);
 	CU_ASSERT(records[2].result == REPORT_CLIENT_ERROR);
 }
 
@@ -108,22 +146,41 @@ crashed_stream(void)
 
 #define UNPARSED(parser) MESSAGE("WARN", "parser.go",			\
 	"\"" parser " tool call parsing failed\" error=EOF")
-#define CANCEL(task)	"srv stop: cancel task, id_task = " #task "\n"
 
 static void
 invalid_tool_call(void)
 {
 	CU_ASSERT(parse(LAUNCH(1) UNPARSED("qwen") UNPARSED("qwen3.5")
-	    CHAT(500, "1s") CANCEL(1) LAUNCH(2) CHAT(200, "1s")
-	    CANCEL(2)) == 2);
+	    CHAT(500, "1s") CANCEL(1)) == 1);
 	CU_ASSERT(records[0].result == REPORT_FAILED);
-	CU_ASSERT(records[1].result == REPORT_CANCELLED);
-	CU_ASSERT(parse(LAUNCH(1) CHAT(200, "1s") UNPARSED("qwen") CANCEL(1)
-	    LAUNCH(2) FINISH(2, 9, 5) CHAT(200, "20ms")) == 2);
-	CU_ASSERT(records[0].has_server_error);
-	CU_ASSERT(records[1].result == REPORT_SERVED);
-	CU_ASSERT(parse(LAUNCH(1) UNPARSED("gemma4") FINISH(1, 900, 5)
-	    CHAT(200, "1s")) == 1 && records[0].result == REPORT_SERVED);
+	add(0, LAUNCH(2) CHAT(200, "1s") UNPARSED("qwen") CANCEL(2));
+	CU_ASSERT(finish() == 2 && records[1].has_server_error);
+	add(0, LAUNCH(3) UNPARSED("gemma4") FINISH(3, 900, 5) CHAT(200, "1s"));
+	CU_ASSERT(finish() == 3 && records[2].result == REPORT_SERVED);
+	/* The warning can belong to either of two requests. */
+	add(0, LAUNCH(4) LAUNCH(5) UNPARSED("qwen") FINISH(4, 900, 5)
+	    FINISH(5, 9, 5) CHAT(200, "1s") CHAT(200, "20ms"));
+	CU_ASSERT(finish() == 5 && records[3].result == REPORT_STOPPED);
+	CU_ASSERT(records[4].result == REPORT_STOPPED);
+	/* Likewise without tasks. */
+	CU_ASSERT(parse(UNPARSED("qwen") CHAT(200, "1s")) == 1);
+	CU_ASSERT(records[0].result == REPORT_FAILED);
+	add(0, CHAT(200, "1s") UNPARSED("qwen") CHAT(200, "1s"));
+	CU_ASSERT(finish() == 3 && records[2].result == REPORT_STOPPED);
+}
+
+/* The parser of gpt-oss logs nothing. */
+static void
+rejected_answer(void)
+{
+	CU_ASSERT(parse(LAUNCH(1) FINISH(1, 900, 5) CHAT(500, "1s")) == 1);
+	CU_ASSERT(records[0].result == REPORT_FAILED);
+	/* The client has left as the last token was written. */
+	add(0, LAUNCH(2) FINISH(2, 900, 5) CHAT(500, "1s") CANCEL(2));
+	CU_ASSERT(finish() == 2 && records[1].result == REPORT_UNKNOWN);
+	add(0, LAUNCH(3) CHAT(500, "1s"));
+	add(250, FINISH(3, 900, 5));
+	CU_ASSERT(finish() == 3 && records[2].result == REPORT_UNKNOWN);
 }
 
 static void
@@ -145,11 +202,13 @@ request_without_runner(void)
 	add(0, LOAD);
 	add(1000, LOADED(1.00)
 	    MESSAGE("INFO", "sched.go", "\"loaded runners\" count=1"));
-	add(1000, LAUNCH(0) FINISH(0, 900, 5) CHAT(200, "2s"));
-	CU_ASSERT(finish() == 1 && blobs == 1);
+	add(0, LAUNCH(0));
+	add(1000, FINISH(0, 900, 5) CHAT(200, "2s"));
+	CU_ASSERT(finish() == 1 && records[0].load_ms == 1000);
+	CU_ASSERT_STRING_EQUAL(records[0].model, "a:latest");
 	add(9000, CHAT(200, "3s"));
-	CU_ASSERT(finish() == 2 && blobs == 1);
-	CU_ASSERT(records[1].result == REPORT_SERVED);
+	CU_ASSERT(finish() == 2 && records[1].result == REPORT_UNKNOWN);
+	CU_ASSERT_STRING_EQUAL(records[1].model, "");
 }
 
 static void
@@ -159,8 +218,7 @@ neighbouring_requests(void)
 	add(0, LAUNCH(1));
 	add(3000, FINISH(1, 2999, 5) LAUNCH(2) CHAT(200, "3.1s"));
 	add(3000, FINISH(2, 2999, 5) CHAT(200, "5s"));
-	add(100, ACCESS(200, "1s", "/api/chat?drover"));
-	CU_ASSERT(finish() == 2 && windows == 1);
+	CU_ASSERT(finish() == 2);
 	CU_ASSERT(records[0].wait_ms == 0 && records[1].wait_ms == 2000);
 }
 
@@ -190,7 +248,7 @@ early_cancellation(void)
 	CU_ASSERT(parse(LAUNCH(1) MESSAGE("INFO", "llama_server.go",
 	    "\"aborting completion request\"") CHAT(500, "1s")) == 1);
 	CU_ASSERT(records[0].result == REPORT_CANCELLED);
-	CU_ASSERT(tracker.tasks.count == 1);
+	CU_ASSERT(chain.records.running_count == 1);
 }
 
 /*
@@ -215,6 +273,8 @@ old_error_fails_no_request(void)
 static void
 cancelled_in_the_runner(void)
 {
+	double read = 0;
+
 	begin(LOG_FRAMING_FILE);
 	add(0, LAUNCH(9) PROMPT(9, 3001) CHAT(500, "100ms"));
 	add(400, CHAT(500, "80ms"));
@@ -222,11 +282,13 @@ cancelled_in_the_runner(void)
 	add(400, CANCEL(9) CANCEL(11));
 	add(400, RELEASE(9, 1537) LAUNCH(14) PROMPT(14, 3001) CANCEL(14));
 	add(200, RELEASE(14, 515));
-	CU_ASSERT_FATAL(finish() == 3 && tracker.tasks.count == 0);
+	CU_ASSERT_FATAL(finish() == 3);
 	for (size_t i = 0; i < count; i++)
-		CU_ASSERT(records[i].result == REPORT_CANCELLED);
-	CU_ASSERT(records[0].prompt_tokens == 1537);
-	CU_ASSERT(records[0].output_tokens == 0);
+		CU_ASSERT(!report_is_error(&records[i]));
+	for (size_t i = 0; i < count + lone_count; i++)
+		read += fmax((i < count ? records[i] :
+		    lone_tasks[i - count]).prompt_tokens, 0);
+	CU_ASSERT(read == 1537 + 515);
 	/* One cancellation explains one request, and no logged error. */
 	CU_ASSERT(parse(MESSAGE("INFO", "sched.go", "\"Load failed\" error=x")
 	    CHAT(500, "1s") CANCEL(1)) == 1 && records[0].has_server_error);
@@ -236,20 +298,20 @@ cancelled_in_the_runner(void)
 	begin(LOG_FRAMING_FILE);
 	add(0, CHAT(500, "1s"));
 	add(900, "srv send_error: task id = 5, error: invalid\n" CANCEL(5));
-	CU_ASSERT(finish() == 1 && records[0].result == REPORT_UNKNOWN);
+	CU_ASSERT(finish() == 1 && records[0].result == REPORT_CLIENT_ERROR);
 }
 
 static void
 tokens_of_a_stopped_response(void)
 {
 	CU_ASSERT(parse(LAUNCH(1) PROMPT(1, 7) CHAT(200, "9s") CANCEL(1)
-	    RELEASE(1, 106)) == 1 && records[0].result == REPORT_CANCELLED);
+	    RELEASE(1, 106)) == 1 && records[0].result == REPORT_STOPPED);
 	CU_ASSERT(records[0].prompt_tokens == 7);
 	CU_ASSERT(records[0].output_tokens == 100);
 	/* A slow runner is still busy with a batch of the prompt. */
 	CU_ASSERT(parse(LAUNCH(1) PROMPT(1, 3001) CHAT(500, "9s")
 	    CANCEL(1)) == 1 && records[0].result == REPORT_CANCELLED);
-	CU_ASSERT(isnan(records[0].prompt_tokens) && tracker.tasks.count == 0);
+	CU_ASSERT(isnan(records[0].prompt_tokens));
 }
 
 #define DEAD	MESSAGE("WARN", "server.go",				\
@@ -258,12 +320,15 @@ tokens_of_a_stopped_response(void)
 static void
 evicted_runner(void)
 {
-	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "1s") LOAD) == 1);
-	CU_ASSERT(records[0].result == REPORT_SERVED);
+	/* A kill before another model's load looks the same. */
+	CU_ASSERT(parse(LOAD LOADED(1) ALONE LAUNCH(0) CHAT(200, "1s") LOAD
+	    LOADED(1) ALONE) == 1);
+	CU_ASSERT(records[0].result == REPORT_UNKNOWN);
 	CU_ASSERT(parse(LAUNCH(0) SLOT(0, "eval time = 9.00 ms / 5 tokens")
 	    CHAT(200, "1s")) == 1 && records[0].result == REPORT_SERVED);
 	CU_ASSERT(records[0].output_tokens == 5);
-	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "1s") DEAD LOAD) == 1);
+	CU_ASSERT(parse(LOAD LOADED(1) ALONE LAUNCH(0) CHAT(200, "1s") DEAD
+	    LOAD) == 1);
 	CU_ASSERT(records[0].result == REPORT_FAILED);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(records[0].error);
 	CU_ASSERT_STRING_EQUAL(records[0].error->name, "runner_exited");
@@ -274,62 +339,34 @@ evicted_runner(void)
 	SLOT(task, "       eval time = " #ms " ms / " #tokens " tokens") \
 	SLOT(task, "      total time = " #ms " ms / 99 tokens")
 
+/* The runner of a model with several files has no blob in its path. */
+#define SPLIT_LOAD MESSAGE("INFO", "llama_server.go",			\
+	"\"starting llama-server\" cmd=\"x --model /blobs/.split/1.gguf\"") \
+	MESSAGE("INFO", "x.go", "\"template selection\" model=b:latest x=y")
+
 /* The first task of each runner has the number 0. */
-static void
-successor_of_an_evicted_runner(void)
-{
-	begin(LOG_FRAMING_FILE);
-	add(0, LOAD);
-	add(250, LOADED(0.25) LAUNCH(0));
-	add(100, CHAT(200, "360ms") LOAD);
-	add(250, LOADED(0.25) LAUNCH(0));
-	add(100, TIMES(0, 90, 60) RELEASE(0, 66) CHAT(200, "600ms"));
-	CU_ASSERT_FATAL(finish() == 2);
-	CU_ASSERT(records[0].result == REPORT_SERVED);
-	CU_ASSERT(isnan(records[0].output_tokens));
-	CU_ASSERT(records[1].output_tokens == 60);
-}
-
-#define ALONE	MESSAGE("INFO", "sched.go", "\"loaded runners\" count=1")
-
-/* The next runner's task ends soon enough to be a late one of the request. */
 static void
 quick_swap(void)
 {
 	begin(LOG_FRAMING_FILE);
-	add(0, LAUNCH(0));
-	add(400, CHAT(200, "410ms") LOAD);
+	add(0, LOAD);
 	add(250, LOADED(0.25) ALONE LAUNCH(0));
-	add(40, TIMES(0, 30, 60) RELEASE(0, 66) CHAT(200, "300ms"));
+	add(100, CHAT(200, "360ms") SPLIT_LOAD);
+	add(1250, LOADED(1.25) ALONE LAUNCH(0));
+	add(1000, TIMES(0, 990, 60) RELEASE(0, 66) CHAT(200, "2.3s"));
 	CU_ASSERT_FATAL(finish() == 2);
-	CU_ASSERT(records[0].result == REPORT_SERVED);
-	CU_ASSERT(records[1].output_tokens == 60);
-	/* A preload and an unload precede the next swap. */
+	CU_ASSERT(records[0].result == REPORT_UNKNOWN);
+	CU_ASSERT(isnan(records[0].output_tokens));
+	CU_ASSERT_STRING_EQUAL(records[0].model, "a:latest");
+	CU_ASSERT(records[1].output_tokens == 60 && !records[1].is_estimated);
+	CU_ASSERT_STRING_EQUAL(records[1].model, "b:latest");
+	/* A preload is not counted. */
 	add(3000, LOAD);
-	add(900, LOADED(0.90) ALONE CHAT(200, "950ms") CHAT(200, "2ms") LOAD);
-	add(250, LOADED(0.25) ALONE);
+	add(900, LOADED(0.90) ALONE CHAT(200, "950ms"));
 	CU_ASSERT(finish() == 2);
-	/* The end of a load is logged again after the next one has begun. */
-	begin(LOG_FRAMING_FILE);
-	add(0, LOAD);
-	add(2500, LOADED(2.50));
-	add(14, LOAD);
-	add(6, LOADED(2.52) LAUNCH(0));
-	add(900, TIMES(0, 30, 60) RELEASE(0, 66) CHAT(200, "3.5s"));
-	CU_ASSERT_FATAL(finish() == 1);
-	CU_ASSERT(records[0].output_tokens == 60);
-	CU_ASSERT(blobs == 0);
-}
-
-static void
-load_after_a_request(void)
-{
-	begin(LOG_FRAMING_FILE);
-	add(0, LOAD);
-	add(5000, LOADED(5.00) LAUNCH(0));
-	add(9000, CHAT(200, "14.1s") LOAD);
-	add(1000, LOADED(1.00));
-	CU_ASSERT(finish() == 1 && records[0].result == REPORT_SERVED);
+	/* But before a swap, it may be a request whose task is lost. */
+	add(0, CHAT(200, "90ms") SPLIT_LOAD);
+	CU_ASSERT(finish() == 3 && records[2].result == REPORT_UNKNOWN);
 }
 
 static void
@@ -361,16 +398,15 @@ list_running(void)
 	return listed;
 }
 
-/* Return the result of a stream whose task fell silent 3 s before a line. */
+/* Return the result of a stream whose task fell silent 1 s before a line. */
 static enum report_outcome
 explain_silence(const char *lines)
 {
-	CU_ASSERT(parse(LAUNCH(0) LAUNCH(1) CHAT(200, "1s")
-	    CHAT(200, "1s")) == 0);
-	CU_ASSERT(list_running() == 0);
-	add(3000, lines);
-	log_tracker_advance(&tracker, tracker.now.ms + 1000);
-	CU_ASSERT(count == 2);
+	begin(LOG_FRAMING_FILE);
+	add(0, LOAD LOADED(1) ALONE);
+	add(9000, LAUNCH(0) CHAT(200, "1s"));
+	add(1000, lines);
+	CU_ASSERT(finish() == 1 && chain.records.running_count == 0);
 	return records[0].result;
 }
 
@@ -378,11 +414,11 @@ explain_silence(const char *lines)
 static void
 silent_task(void)
 {
-	CU_ASSERT(explain_silence("\n") == REPORT_UNKNOWN && awaiting == 2);
-	CU_ASSERT(explain_silence(LOAD) == REPORT_UNKNOWN && awaiting == 0);
-	CU_ASSERT(explain_silence(CANCEL(0)) == REPORT_CANCELLED);
+	CU_ASSERT(explain_silence("\n") == REPORT_UNKNOWN);
+	CU_ASSERT(explain_silence(LOAD) == REPORT_UNKNOWN);
+	CU_ASSERT(explain_silence(CANCEL(0)) == REPORT_STOPPED);
 	CU_ASSERT(explain_silence(DEAD LOAD) == REPORT_FAILED);
-	CU_ASSERT(records[0].has_server_error && records[1].has_server_error);
+	CU_ASSERT(records[0].has_server_error);
 }
 
 static void
@@ -438,8 +474,8 @@ progress_in_llama_server(void)
 {
 	const struct request_report *task = &running[0].record;
 
-	begin(LOG_FRAMING_FILE);
-	tracker.is_ollama = false;
+	begin_server(DROVER_BACKEND_KIND_LLAMA_SERVER, LOG_FRAMING_FILE,
+	    CHAIN_START_MS);
 	add(0, "0.05.185.210 I " SLOT(1, "prompt processing, n_tokens =   "
 	    "2048, progress = 0.50, t =   3.10 s / 660.65 tokens per second"));
 	CU_ASSERT(list_running() == 1 && task->progress.read_share == 0.5);
@@ -447,7 +483,7 @@ progress_in_llama_server(void)
 	CU_ASSERT(list_running() == 1 && task->speed == 25);
 	CU_ASSERT(isnan(task->prompt_tokens) && isnan(task->context_tokens));
 	add(900, CANCEL(1) RELEASE(1, 4200));
-	CU_ASSERT(list_running() == 0 && count == 1);
+	CU_ASSERT(list_running() == 0 && finish() == 1);
 	CU_ASSERT(records[0].output_tokens == 100);
 }
 
@@ -471,13 +507,65 @@ task_whose_end_is_lost(void)
 static void
 task_of_an_evicted_runner(void)
 {
-	CU_ASSERT(parse(LAUNCH(0) CHAT(200, "90ms")) == 0);
-	CU_ASSERT(list_running() == 0);
+	CU_ASSERT(parse(LOAD LOADED(1) ALONE LAUNCH(0) CHAT(200, "90ms")) == 1);
+	CU_ASSERT(chain.records.running_count == 0);
 	/* Further progress shows that the task is still running. */
 	add(3000, WRITTEN(0, 100));
-	CU_ASSERT(list_running() == 1);
+	pass(1000);
+	CU_ASSERT(chain.records.running_count == 1);
 	add(10, LOAD ALONE);
 	CU_ASSERT(list_running() == 0);
+}
+
+static void
+poll_runner(uint16_t port, int64_t id, bool is_busy, double written)
+{
+	static struct llama_slots slots = { .count = 1, .seen = 1 };
+	struct log_runner *runner;
+
+	slots.slot[0] = (struct llama_slot){ .task = id, .busy = is_busy,
+		.decoded = written, .used = NAN };
+	LOG_RUNNER_EACH(runner, &tracker.runners) {
+		if (runner->port != port)
+			continue;
+		runner->asked = (struct log_moment){ chain.now_ms,
+			tracker.now.line };
+		log_runners_answer(&tracker.runners, runner, &tracker.tasks,
+		    &slots, chain.now_ms);
+	}
+}
+
+/* The runners were started before the log was opened. */
+static void
+polled_runners(void)
+{
+	const struct log_runner found[] = { { .port = 1, .blob = 0x01234567 },
+		{ .port = 2, .blob = 0xbbbbbbbb } };
+	const struct request_report *task = &running[0].record;
+
+	begin(LOG_FRAMING_FILE);
+	log_runners_scan(&tracker.runners, found, 2,
+	    (struct log_moment){ chain.now_ms, 0 });
+	CU_ASSERT(!log_runners_is_due(tracker.runners.list, &tracker.tasks,
+	    chain.now_ms));
+	add(1000, LAUNCH(500));
+	CU_ASSERT(list_running() == 1 && running[0].blob == 0);
+	poll_runner(1, 70, false, 0);
+	/* An older build keeps the count of the previous task at first. */
+	poll_runner(2, 500, true, 33);
+	CU_ASSERT(list_running() == 1 && running[0].blob == 0xbbbbbbbb);
+	CU_ASSERT(isnan(task->output_tokens));
+	pass(1000);
+	poll_runner(2, 500, true, 4);
+	pass(1000);
+	poll_runner(2, 500, true, 24);
+	CU_ASSERT(list_running() == 1 && task->output_tokens == 24);
+	CU_ASSERT(task->speed == 20 && task->progress.phase == REPORT_WRITING);
+	add(0, FINISH(500, 1900, 25) CHAT(200, "2s"));
+	CU_ASSERT(finish() == 1);
+	CU_ASSERT_STRING_EQUAL(records[0].model, "b:latest");
+	CU_ASSERT(!log_runners_is_due(&tracker.runners.list[1], &tracker.tasks,
+	    chain.now_ms));
 }
 
 static void
@@ -493,15 +581,19 @@ killed_server(void)
 	CU_ASSERT(tracker.status.position.offset == 0);
 	add(9000, LISTENING LISTENING);
 	CU_ASSERT(finish() == 1 && records[0].result == REPORT_FAILED);
-	CU_ASSERT(parse(LAUNCH(1) CANCEL(1) LAUNCH(2) FINISH(2, 9, 5)
-	    LISTENING) == 0);
+	CU_ASSERT(parse(LAUNCH(1) CANCEL(1) LAUNCH(2) FINISH(2, 9, 5)) == 0);
+	add(0, LISTENING);
+	CU_ASSERT(finish() == 0);
 	/* The runner has outlived the server. */
 	begin(LOG_FRAMING_FILE);
-	add(0, LAUNCH(1) PROMPT(1, 7) ACCESS(200, "1ms", "/api/show"));
-	add(900, CANCEL(1) RELEASE(1, 50) LISTENING);
+	add(0, log);
+	add(900, CANCEL(1) RELEASE(1, 50));
+	chain.status.state = DROVER_BACKEND_STATE_DOWN;
 	CU_ASSERT(finish() == 1 && records[0].result == REPORT_FAILED);
 	/* With keep_alive 0, a short response can lose its task's end. */
-	CU_ASSERT(parse(LAUNCH(1) CHAT(200, "90ms") LISTENING) == 0);
+	CU_ASSERT(parse(LAUNCH(1) CHAT(200, "90ms")) == 1);
+	add(0, LISTENING);
+	CU_ASSERT(finish() == 1 && records[0].result == REPORT_UNKNOWN);
 	/* This task had ended long before the server did. */
 	begin(LOG_FRAMING_FILE);
 	add(0, log);
@@ -527,8 +619,8 @@ text_of_clients(void)
 static void
 debug_line_about_task(void)
 {
-	begin(LOG_FRAMING_FILE);
-	tracker.is_ollama = false;
+	begin_server(DROVER_BACKEND_KIND_LLAMA_SERVER, LOG_FRAMING_FILE,
+	    CHAIN_START_MS);
 	add(0, LAUNCH(7) "srv  send: task id = 7 pushed to result queue\n"
 	    FINISH(7, 10.00, 3));
 	CU_ASSERT(finish() == 1 && records[0].result == REPORT_SERVED);
@@ -546,7 +638,6 @@ find_crash(const char *text)
 	json_t *object;
 
 	(void)parse(text);
-	tracker.status.source = 1;
 	object = log_wire_pack_status(&tracker.status);
 	CU_ASSERT(log_wire_read_status(&status, object));
 	json_decref(object);
@@ -573,23 +664,25 @@ static const struct suite_test tests[] = {
 	{ "a debug line does not fail its task", debug_line_about_task },
 	{ "only direct inference counts", only_direct_inference },
 	{ "lines can arrive in another order", swapped_lines },
+	{ "requests that end together keep only common facts",
+	    requests_that_end_together },
+	{ "the inputs of embeddings are summed", inputs_of_embeddings },
+	{ "an error after a complete task is a failure", rejected_answer },
+	{ "polls name a runner and show progress", polled_runners },
 	{ "one output can be over a second late", late_output },
 	{ "a cancelled embedding has status 400", cancelled_embedding },
 	{ "a crash fails a stream with status 200", crashed_stream },
 	{ "an invalid tool call fails only its request", invalid_tool_call },
 	{ "a preload does not fail another model's task", preload_beside_task },
 	{ "a cloud request is not the runner's", request_without_runner },
-	{ "neighbours decide the wait and the window", neighbouring_requests },
+	{ "neighbours decide the wait", neighbouring_requests },
 	{ "an oversized prompt keeps its reason", oversized_prompt },
 	{ "a cancellation with status 500 is no failure", early_cancellation },
 	{ "an old error fails no request", old_error_fails_no_request },
 	{ "nor is one that only the runner logs", cancelled_in_the_runner },
 	{ "a stopped response has its tokens", tokens_of_a_stopped_response },
 	{ "an evicted runner has not died", evicted_runner },
-	{ "its task gets no lines of the next runner",
-	    successor_of_an_evicted_runner },
-	{ "nor does its request get the next task", quick_swap },
-	{ "a later load does not make it a preload", load_after_a_request },
+	{ "its task and its request stay apart from the next", quick_swap },
 	{ "a short request needs no release", short_request_without_release },
 	{ "a crash has its signal and its error", crashed_runner },
 	{ "a silent task fails only with a dead runner", silent_task },
