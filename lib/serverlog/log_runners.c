@@ -161,7 +161,7 @@ may_have(const struct log_runner *runner, const struct log_tasks *tasks,
 	if (!has_existed(runner, task))
 		return false;
 	if (runner->answered_line >= task->start.line &&
-	    (runner->top < 0 || runner->top + margin < TASK_NUMBER(task)))
+	    (runner->top < 0 || runner->top < TASK_NUMBER(task) - margin))
 		return false;
 	if (runner->top >= TASK_NUMBER(task) + margin &&
 	    runner->top_ms < task->start.ms - LOG_LATE_MS)
@@ -254,7 +254,7 @@ log_runners_need_haste(const struct log_runners *runners,
 	size_t live = 0;
 
 	LOG_RUNNER_EACH(runner, runners)
-		live += runner->has_process && log_runner_lives(runner);
+		live += log_runner_can_answer(runner);
 	return live > 1 && tasks->count > 0 &&
 	    llabs(now_ms - tasks->list[tasks->count - 1].start.ms) < LOG_LATE_MS;
 }
@@ -286,7 +286,7 @@ log_runners_is_due(const struct log_runner *runner,
 {
 	const struct log_task *task;
 
-	if (!runner->has_process || !log_runner_lives(runner))
+	if (!log_runner_can_answer(runner))
 		return false;
 	LOG_TASK_EACH(task, tasks) {
 		bool is_running = log_tasks_is_running(task);

@@ -15,7 +15,8 @@
 struct log_runner {
 	uint64_t		serial;		/* 0 if the place is unused */
 	uint16_t		port;
-	bool			has_process;	/* so it can be polled */
+	bool			has_process;
+	bool			refuses;	/* to show its slots */
 	uint32_t		blob, name;	/* see struct log_entry */
 	/* The line of its load, or 0.  It has no earlier task. */
 	uint64_t		loaded_line;
@@ -61,6 +62,13 @@ static inline bool
 log_runner_lives(const struct log_runner *runner)
 {
 	return runner->gone.line == 0 && runner->gone.ms == 0;
+}
+
+static inline bool
+log_runner_can_answer(const struct log_runner *runner)
+{
+	return runner->has_process && !runner->refuses &&
+	    log_runner_lives(runner);
 }
 
 /* Return the runner with this serial number, or NULL. */

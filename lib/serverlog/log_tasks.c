@@ -6,8 +6,6 @@
 #include "lib/util.h"
 #include "serverlog/log_wire.h"
 
-/* The tasks of a killed runner never end, but a live one logs its progress. */
-#define SILENT_MS	600000
 /* A runner checks once a second whether Ollama has left, if it has the CPU. */
 #define CANCEL_LAG_MS	2000
 
@@ -115,8 +113,9 @@ make_space(struct log_tasks *tasks, int64_t now_ms)
 
 	/* Ended tasks exclude runners, which needs only the recent ones. */
 	LOG_TASK_EACH(task, tasks)
-		if (now_ms - task->seen_ms < SILENT_MS && !(is_full &&
-		    task->end.line != 0 && task < tasks->list + tasks->count / 2) &&
+		if ((task->end.line == 0 || (now_ms - task->seen_ms <
+		    LOG_SILENT_MS && !(is_full &&
+		    task < tasks->list + LOG_TASKS_MAX / 2))) &&
 		    tasks->list + left++ != task)
 			tasks->list[left - 1] = *task;
 	tasks->count = left;

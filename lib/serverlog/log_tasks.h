@@ -6,6 +6,8 @@
 
 /* A further task replaces the oldest one that has ended. */
 #define LOG_TASKS_MAX	256
+/* A task that has shown no sign of life for this long has lost its end. */
+#define LOG_SILENT_MS	600000
 
 /* The lines of a file get the time of their reading, so many have the same. */
 struct log_moment {

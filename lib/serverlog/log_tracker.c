@@ -19,6 +19,8 @@
 #define CUT_MS		3000
 /* A runner logs the cancellation of an invalid call within this time. */
 #define CALL_MS		1000
+/* A time that is further ahead precedes a change of the clock. */
+#define AHEAD_MS	20000
 /* A task waits this long for the polls that name its runner. */
 #define ASSIGN_MS	(LOG_LATE_MS + 100)
 /* A task that writes logs its progress every 3 s. */
@@ -292,8 +294,9 @@ find_orphans(struct log_tracker *tracker, int64_t now_ms)
 	struct log_task *task;
 
 	LOG_TASK_EACH(task, &tracker->tasks) {
-		if (task->end.line != 0 ||
-		    !log_runners_have_left(&tracker->runners, task, false))
+		if (task->end.line != 0 || (now_ms - MAX(task->seen_ms,
+		    task->progress.polled_ms) < LOG_SILENT_MS &&
+		    !log_runners_have_left(&tracker->runners, task, false)))
 			continue;
 		task->is_orphan = log_runners_have_left(&tracker->runners, task,
 		    true);
@@ -322,8 +325,9 @@ end_due_tasks(struct log_tracker *tracker, int64_t now_ms)
 			continue;
 		is_cut = task->result == REPORT_SERVED &&
 		    isnan(task->output_tokens);
-		if (llabs(now_ms - due_ms) < (is_cut && !task->is_orphan ?
-		    CUT_MS : RELEASE_MS)) {
+		/* A poll has the real time, which is ahead of a late log. */
+		if (due_ms - now_ms < AHEAD_MS && now_ms - due_ms < (is_cut &&
+		    !task->is_orphan ? CUT_MS : RELEASE_MS)) {
 			held_ms = MIN(held_ms, due_ms);
 			continue;
 		}
@@ -378,7 +382,7 @@ must_wait(struct log_tracker *tracker, const struct log_pending *pending,
 	    NULL || log_runners_assign(&tracker->runners, &tracker->tasks, task))
 		return false;
 	LOG_RUNNER_EACH(runner, &tracker->runners)
-		if (runner->has_process && log_runner_lives(runner) &&
+		if (log_runner_can_answer(runner) &&
 		    (runner->answered_line < task->start.line ||
 		    now_ms - task->start.ms < LOG_LATE_MS))
 			return true;

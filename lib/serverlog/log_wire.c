@@ -153,6 +153,8 @@ log_wire_read_entry(struct log_entry *entry, const json_t *object)
 		.loading_ms = get_time(object, "loading_ms", INT64_MAX / 2) };
 	if (!(get_number(object, "result") < REPORT_OUTCOMES) ||
 	    get_count(object, "kind") >= REPORT_KINDS ||
+	    (json_get_flag(object, "is_running") &&
+	    get_count(object, "kind") != REPORT_OF_TASK) ||
 	    get_count(object, "phase") > REPORT_WRITING ||
 	    get_count(object, "status") >= 600 || !log_wire_read_position(
 	    &entry->position, json_object_get(object, "position")))
@@ -191,7 +193,8 @@ log_wire_read_status(struct log_status *status, const json_t *object)
 		.through_ms = get_time(object, "through_ms",
 		    INT64_MAX / 2 / NS_PER_MS),
 		.is_holding = json_get_flag(object, "holding"),
-		.launched_ms = json_get_integer(object, "launched_ms"),
+		.launched_ms = get_time(object, "launched_ms",
+		    INT64_MAX / 2 / NS_PER_MS),
 		.loading_blob = (uint32_t)json_get_integer(object, "blob"),
 		.loading_name = (uint32_t)json_get_integer(object, "name"),
 		.has_tokens = json_get_flag(object, "tokens"),

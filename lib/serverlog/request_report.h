@@ -19,6 +19,8 @@
 
 #define LOG_CLIENT_BYTES	48
 #define REPORT_PROGRAM_BYTES	24
+/* Ollama logs longer durations in whole seconds. */
+#define REPORT_PRECISE_MS	60000
 
 enum report_kind {
 	REPORT_OF_REQUEST,	/* an inference request has ended */

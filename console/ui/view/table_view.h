@@ -109,15 +109,15 @@ void	request_format_text(const struct drover_request_row *row, char *text,
 void	request_draw_timing(const struct drover_request_row *row,
 	    double duration, int width, struct grid *grid, int y, int x);
 void	request_draw_legend(struct grid *grid, int y, int x, int end);
-/* Return a request's sign, with a refusal shown as rejected or failed. */
 /* Write the caller, followed by its program if that is known. */
 void	request_format_client(const struct drover_request_row *row, char *text,
 	    size_t size);
 /* Write what a request waits for in its server, or else return false. */
 bool	request_format_wait(const struct ui_data *data,
 	    const struct drover_request_row *row, char *text, size_t size);
+/* Return a request's sign, with a refusal shown as rejected or failed. */
 struct sign request_sign(const struct drover_request_row *row);
-/* Return true if a request was rejected, failed or has an unknown result. */
+/* Return true if a request was rejected or has failed. */
 bool	request_has_error(const struct drover_request_row *row);
 /* Return true if cause_detail names the backend that cut off the response. */
 bool	request_failed_earlier(const struct drover_request_row *row);

@@ -293,7 +293,7 @@ list_routed(const struct drover_request_row *rows[RUNNING_ROUTED_MAX],
 }
 
 /* A line does not say which of two servers has written it. */
-static void
+static bool
 reject_shared_log(const struct bypass *bypass, const struct log_watch *watch,
     struct server_log *log)
 {
@@ -307,7 +307,9 @@ reject_shared_log(const struct bypass *bypass, const struct log_watch *watch,
 			.state = SERVER_LOG_NOT_UNDERSTOOD };
 		str_fmt(log->problem, sizeof(log->problem),
 		    "the backend %s writes to the same log", other->backend);
+		return true;
 	}
+	return false;
 }
 
 /* Return the UNIX time of an exit if it is a runner's, or 0. */
@@ -335,7 +337,7 @@ hash_server(const struct backends *backends, size_t which)
 	    backends->counts[which].listener_inode), entry->owner.name);
 }
 
-/* Returns the watch, or NULL if the backend has none. */
+/* Returns the watch, or NULL if the backend has no log of its own. */
 static struct log_watch *
 follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 {
@@ -365,8 +367,7 @@ follow_log(struct bypass *bypass, size_t which, bool has_plan, int64_t now_ns)
 		sample_router(&input.own, core, status->name);
 	log_watch_update(watch, &input);
 	entry->log = watch->log;
-	reject_shared_log(bypass, watch, &entry->log);
-	return watch;
+	return reject_shared_log(bypass, watch, &entry->log) ? NULL : watch;
 }
 
 static size_t

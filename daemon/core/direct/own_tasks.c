@@ -95,7 +95,7 @@ may_be_own(struct own_tasks *own, const struct request_report *record)
 	    (int64_t)(fmax(record->duration_ms, 0) * NS_PER_MS);
 
 	return match_routed(own) || own->plan_ns >= record->ended_ns ||
-	    ((record->result == REPORT_CANCELLED ||
+	    ((record->result == REPORT_STOPPED ||
 	    !(record->output_tokens > 0)) &&
 	    own->routed_ns >= start_ns - REPORT_NS);
 }

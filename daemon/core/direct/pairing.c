@@ -7,8 +7,6 @@
 
 /* Nothing is concluded from the size of a larger group. */
 #define GROUP_MAX	32
-/* Ollama cuts longer durations to whole seconds. */
-#define PRECISE_MS	60000
 
 int64_t
 pairing_get_start_ns(const struct request_report *report)
@@ -49,7 +47,7 @@ fits_result(const struct request_report *request,
 	return isnan(task->generation_ms) || task->result != REPORT_SERVED ||
 	    request->result == REPORT_CANCELLED ||
 	    task->duration_ms <= request->duration_ms + 1 +
-	    (request->duration_ms >= PRECISE_MS ? MS_PER_S : 0);
+	    (request->duration_ms >= REPORT_PRECISE_MS ? MS_PER_S : 0);
 }
 
 static bool
@@ -67,7 +65,7 @@ fits_times(const struct request_report *request,
 	    !task->is_estimated && task->result == REPORT_STOPPED &&
 	    task->started_ns > request->ended_ns + slack_ns)
 		return false;
-	if (request->started_ns == 0 && request->duration_ms >= PRECISE_MS)
+	if (request->started_ns == 0 && request->duration_ms >= REPORT_PRECISE_MS)
 		start_ns -= NS_PER_S;
 	return task->started_ns >= start_ns - slack_ns;
 }

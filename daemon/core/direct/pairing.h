@@ -18,7 +18,7 @@ struct pair_item {
 	struct pair_item	*partner;	/* set by pairing_solve() */
 
 	/* The rest belongs to request_join.c. */
-	struct log_position	 before;	/* the log precedes it here */
+	struct log_position	 before;	/* the position before it */
 	int64_t			 read_ms, asked_ms;
 	double			 probes;	/* the count at that time */
 	bool			 was_listed, is_paired, is_done;

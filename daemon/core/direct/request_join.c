@@ -16,7 +16,7 @@
 /* A reported item is kept this long, because a late task can be its own. */
 #define KEEP_MS		12000
 /* The log is taken to be late for this long after a sign, and after proof. */
-#define UNEVEN_MS	3000
+#define UNEVEN_MS	7000
 #define PROVEN_MS	60000
 /* This bounds the work of a tick.  Beyond it, nothing waits. */
 #define ITEMS_MAX	2048
@@ -96,7 +96,7 @@ add_logged(struct request_join *join, const struct join_input *input)
 		if ((item = add_item(join, input, entry)) == NULL)
 			return;
 		item->before = i > 0 ? entry[-1].position : log->before;
-		/* A sum that was cut in two has several requests. */
+		/* A sum of inputs that was split can have several requests. */
 		item->needs_partner = pair_is_task(item) &&
 		    !(entry->record.path[0] != '\0' &&
 		    entry->record.is_estimated);
@@ -224,16 +224,16 @@ choose_slack(struct request_join *join, const struct join_input *input)
 {
 	struct pairing *ended = &join->ended;
 	int64_t now_ms = input->records->now_ms;
-	struct pair_item *item;
+	bool is_late = now_ms < join->late_ms;
+	const struct pair_item *item;
 
 	settle(join, JOIN_SLACK_NS, get_horizon_ns(input));
 	PAIRING_EACH(item, ended)
-		if (item->is_settled && !item->is_done && !item->is_excluded &&
+		is_late = is_late || (item->is_settled && !item->is_excluded &&
 		    input->log->log.has_tokens &&
-		    join->late_ms < now_ms + UNEVEN_MS &&
-		    pairing_survey(ended, item).is_uneven)
-			join->late_ms = now_ms + UNEVEN_MS;
-	if (now_ms < join->late_ms)
+		    (!item->is_done || now_ms - item->read_ms < UNEVEN_MS) &&
+		    pairing_survey(ended, item).is_uneven);
+	if (is_late)
 		settle(join, LATE_NS, get_horizon_ns(input));
 }
 
@@ -257,7 +257,7 @@ pair_ended(struct request_join *join, const struct join_input *input)
 		    task->entry.record.path[0] == '\0' &&
 		    item->entry.record.result == REPORT_SERVED &&
 		    llabs(task->entry.record.ended_ns -
-		    item->entry.record.ended_ns) > 2 * JOIN_SLACK_NS)
+		    item->entry.record.ended_ns) > 3 * JOIN_SLACK_NS / 2)
 			join->late_ms = input->records->now_ms + PROVEN_MS;
 		if (item->entry.is_marked)
 			request_join_add_routed(join, "", &task->entry.record);
@@ -608,12 +608,20 @@ request_join_get_counted(const struct request_join *join,
     const struct port_requests *port)
 {
 	struct capture_period period = port->periods[0];
+	const struct request_report *report;
 	const struct pair_item *item;
 
 	PAIRING_EACH(item, &join->ended)
 		if (!item->is_done && item->entry.record.is_read)
 			period.through_ns = MIN(period.through_ns,
 			    item->entry.record.started_ns - 2 * JOIN_SLACK_NS);
+	/* The next droverd must count these from the log. */
+	for (size_t i = 0; i < port->running.count + port->ended.count; i++) {
+		report = i < port->running.count ? &port->running.items[i] :
+		    &port->ended.items[i - port->running.count];
+		period.through_ns = MIN(period.through_ns,
+		    report->started_ns - 2 * JOIN_SLACK_NS);
+	}
 	return period;
 }
 

@@ -135,7 +135,7 @@ take_progress(struct request_report *request, const struct request_report *task)
 {
 	if (!isnan(task->prompt_tokens)) {
 		request->prompt_tokens = task->prompt_tokens;
-		request->is_estimated = false;
+		request->is_estimated = task->is_estimated;
 	}
 	request->cached_tokens = task->cached_tokens;
 	request->progress = task->progress;

@@ -14,8 +14,6 @@
 
 /* Even an editor seldom cancels a request this soon. */
 #define INSTANT_MS	50
-/* Ollama logs longer durations in whole seconds. */
-#define PRECISE_MS	60000
 
 static uint32_t
 count_tokens(double tokens)
@@ -229,7 +227,7 @@ direct_failures_record(struct direct_failures *failures,
 	} else if (is_interrupted(record)) {
 		/* Only a timer shows that the client has stopped the task. */
 		failure.is_stopped = record->result == REPORT_STOPPED &&
-		    (!failure.has_timer || record->duration_ms >= PRECISE_MS);
+		    (!failure.has_timer || record->duration_ms >= REPORT_PRECISE_MS);
 		if (!request.is_cut)
 			request.result = classify_timeout(&request, record);
 	} else if (record->result == REPORT_UNKNOWN && record->status >= 400) {

@@ -6,8 +6,6 @@
 #include "serverlog/log_path.h"
 #include "text/token_speed.h"
 
-/* Ollama cuts longer durations to whole seconds. */
-#define PRECISE_MS		60000
 /* The router's counters are not trusted to be in range. */
 #define COUNT_MAX		1000000
 
@@ -231,7 +229,7 @@ may_be_cut(const struct request_report *logged)
 		    logged->status < 400;
 	return logged->result == REPORT_SERVED &&
 	    isnan(logged->output_tokens) && !logged->is_pooled &&
-	    logged->duration_ms < PRECISE_MS &&
+	    logged->duration_ms < REPORT_PRECISE_MS &&
 	    report_has_whole_seconds(logged);
 }
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "collect/process_table.h"
+#include "effector/builtin.h"
 #include "effector/rights/server_user.h"
 #include "lib/file.h"
 #include "lib/hash.h"
@@ -153,19 +154,21 @@ exit_if_abandoned(int number)
  * the follower notices that it is elsewhere, and sends no polls.
  */
 static void
-enter_network(int server)
+enter_network(const struct config_backend_entry *backend, int server)
 {
 	char path[32];
 	int file;
 
-	if (server == 0 ||
+	if (server <= 0 || backend == NULL || geteuid() != 0 ||
 	    netns_of_process(server) == netns_of_process(getpid()))
 		return;
 	str_setf(path, sizeof(path), "/proc/%d/ns/net", server);
 	if ((file = open(path, O_RDONLY | O_CLOEXEC)) == -1)
 		return;
-	/* The process is checked only now, because its ID can be reused. */
-	if (program_of_process(server).role == PROGRAM_SERVER)
+	/* No name may be looked up in that network. */
+	server_user_prepare();
+	/* The core has named the process, and is not trusted. */
+	if (occupant_find(backend).server == server)
 		(void)setns(file, CLONE_NEWNET);
 	close(file);
 }
@@ -178,7 +181,7 @@ follow(struct log_follower_input *input)
 	input->core = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 	if (input->core == -1)
 		return -errno;
-	enter_network(input->server);
+	enter_network(input->backend, input->server);
 	(void)sigaction(SIGALRM, &(struct sigaction){
 	    .sa_handler = exit_if_abandoned, .sa_flags = SA_RESTART }, NULL);
 	error = server_user_run(NULL, &(struct server_task){
@@ -236,9 +239,11 @@ add_part(struct log_follower_input *input, const struct log_source *source)
 }
 
 void
-log_follow(struct log_source *source, const json_t *request, char problem[512])
+log_follow(struct log_source *source,
+    const struct config_backend_entry *backend, const json_t *request,
+    char problem[512])
 {
-	struct log_follower_input input = {
+	struct log_follower_input input = { .backend = backend,
 		.is_ollama = json_get_flag(request, "ollama"),
 		.server = (int)json_get_integer(request, "server"),
 		.port = (uint16_t)json_get_integer(request, "port"),

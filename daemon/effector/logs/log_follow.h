@@ -9,7 +9,8 @@
  * Write reports to standard output until its reader or the log goes away.  Then
  * set "problem", which is "" if the log should just be opened again.
  */
-void	log_follow(struct log_source *source, const json_t *request,
+void	log_follow(struct log_source *source,
+	    const struct config_backend_entry *backend, const json_t *request,
 	    char problem[512]);
 
 /* log_follower.c, which runs only without root. */
@@ -25,6 +26,7 @@ struct log_follower_input {
 	bool			is_ollama;
 	struct log_position	position;
 	int64_t			source;
+	const struct config_backend_entry *backend;	/* may be NULL */
 	/* The server's process or 0, and the port in its URL. */
 	int			server;
 	uint16_t		port;

@@ -191,7 +191,8 @@ log_main(int argc, char **argv)
 		response = examine(config, argv[LOG_STATE], request);
 	} else if (json_object_get(request, "follow") != NULL) {
 		if (find(&source, config, request, argv[LOG_STATE], problem))
-			log_follow(&source, request, problem);
+			log_follow(&source, get_backend(config, argv[LOG_STATE],
+			    request), request, problem);
 	} else if (find(&source, config, request, argv[LOG_STATE], problem) &&
 	    read_log(&tail, &source, get_backend(config, argv[LOG_STATE],
 	    request), argv[LOG_STATE], request, problem)) {

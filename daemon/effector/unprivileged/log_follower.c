@@ -59,7 +59,7 @@ struct log_follower {
 	struct part_reader	 readers[LOG_OUTPUTS];
 	/* The reports of a round are sent together, so that more fit. */
 	struct buf		 reports;
-	/* The last status has kept the core's clock of the log from running. */
+	/* The last status had is_holding set, so another must follow. */
 	bool			 was_holding;
 	struct runner_polls	 polls;
 	struct log_tracker	 tracker;

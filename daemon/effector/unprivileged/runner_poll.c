@@ -15,6 +15,7 @@
 /* An idle runner responds within this time, and a busy one after its batch. */
 #define RESPONSE_MS	20
 #define RESPONSE_BYTES	1048576
+#define STATUS_AT	(sizeof("HTTP/1.1 ") - 1)
 /* A scan reads every process, and lines of the log can ask for one. */
 #define SCAN_MS		200
 
@@ -109,11 +110,11 @@ parse_response(struct llama_slots *slots, const struct buf *response)
 {
 	const char *end = response->text + response->length, *body;
 
-	if (response->length < sizeof("HTTP/1.1 200") || (body = memmem(
+	if (response->length < STATUS_AT + 3 || (body = memmem(
 	    response->text, response->length, "\r\n\r\n", 4)) == NULL)
 		return false;
 	slots->count = slots->seen = 0;
-	return memcmp(response->text + 9, "503", 3) == 0 ||
+	return memcmp(response->text + STATUS_AT, "503", 3) == 0 ||
 	    llama_parse_slots(body + 4, (size_t)(end - body - 4), slots) == 0;
 }
 
@@ -136,6 +137,9 @@ read_poll(struct runner_poll *poll, struct log_runner *runner,
 		tracker->has_task_news = true;
 	} else if (poll->response.length == 0)
 		tracker->runners.wants_scan = true;
+	else if (poll->response.length > STATUS_AT + 3)
+		runner->refuses = poll->response.text[STATUS_AT] == '4' ||
+		    memcmp(poll->response.text + STATUS_AT, "501", 3) == 0;
 	close_poll(poll);
 }
 

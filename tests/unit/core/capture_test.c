@@ -383,6 +383,20 @@ a_task_adds_its_details(void)
 }
 
 static void
+a_restart_leaves_running_requests_to_the_log(void)
+{
+	start(SERVER_LOG_FOLLOWED);
+	running[running_count++] = make_request("tiny", 100);
+	advance(9);
+	watch.port.periods[0] = request_join_get_counted(&watch.join,
+	    &watch.port);
+	watch.port.is_live = false;
+	CU_ASSERT(port_requests_cover(&watch.port, running[0].started_ns,
+	    JOIN_SLACK_NS) == PORT_UNCOVERED);
+	finish();
+}
+
+static void
 an_older_log_adds_a_truncation(void)
 {
 	struct request_report request, *record;
@@ -722,6 +736,8 @@ static const struct suite_test tests[] = {
 	    an_obstacle_leaves_the_server_to_its_log },
 	{ "a burst is read between ticks", a_burst_is_read_between_ticks },
 	{ "a task adds its details", a_task_adds_its_details },
+	{ "a restart leaves running requests to the log",
+	    a_restart_leaves_running_requests_to_the_log },
 	{ "an older log adds a truncation", an_older_log_adds_a_truncation },
 	{ "the runner shows held tokens", the_runner_shows_held_tokens },
 	{ "progress needs a single owner", progress_needs_a_single_owner },

@@ -184,6 +184,10 @@ invalid_report(void)
 	begin(DROVER_BACKEND_KIND_OLLAMA);
 	report(json_pack("{s:i, s:{s:i}}", "result", 9, "position", "ns", 1));
 	CU_ASSERT(run(1) == 0 && !watch.stream.is_open);
+	/* Only a task can be reported as running. */
+	begin(DROVER_BACKEND_KIND_OLLAMA);
+	report_entry((struct log_entry){ .is_running = true }, 1);
+	CU_ASSERT(run(1) == 0 && !watch.stream.is_open);
 }
 
 static const char *

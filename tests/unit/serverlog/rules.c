@@ -502,6 +502,9 @@ task_whose_end_is_lost(void)
 	CU_ASSERT(list_running() == 1);
 	add(5000, ACCESS(200, "1ms", "/api/show"));
 	CU_ASSERT(list_running() == 0);
+	/* In the end, no runner is polled for it any more. */
+	pass(LOG_SILENT_MS + 5000);
+	CU_ASSERT(tracker.tasks.list[0].end.line != 0);
 }
 
 static void
