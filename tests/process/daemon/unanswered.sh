@@ -1,5 +1,5 @@
 #!/bin/bash
-# A direct client that was served is refused three times.  The alert quotes the
+# A direct client that was served is refused three times.  The fault quotes the
 # server's log, but no prompt or response in it reaches an alert, a log or the
 # API.
 . "$(dirname "$0")/../lib/library.sh"
@@ -49,7 +49,8 @@ start webhook python3 "$mock_program" webhook "$work/webhook.port" \
     "$work/alerts.out"
 await 'the receiver' test -s "$work/webhook.port"
 router_run backends: "${backends[@]}" notify: '  - name: hook' \
-    '    delay: 0s' "    webhook: http://127.0.0.1:$(<"$work/webhook.port")/"
+    '    delay: 0s' '    severity: minor' \
+    "    webhook: http://127.0.0.1:$(<"$work/webhook.port")/"
 for name in prompt response; do
 	await "a request to $name in the log" is_served $name
 done
