@@ -24,7 +24,7 @@ set(label_root avahi capture-scope full-disk systemd-test-packages
 	systemd-intercept-errors systemd-direct systemd-server-log
 	systemd-intercept-failover systemd-intercept-restart systemd-mixed
 	systemd-capture systemd-remembered router-strangers
-	capture-counts capture-differential capture-ledger)
+	capture-counts capture-differential capture-ledger server-log-ledger)
 set(label_nightly agents-real systemd-diagnosis systemd-intercept-clients
 	systemd-notes
 	systemd-intercept-errors systemd-compose
