@@ -17,8 +17,8 @@
 	NUMBER(asked.tokens) NUMBER(asked.context)
 #define FLAGS(FLAG)							\
 	FLAG(has_server_error) FLAG(is_complete) FLAG(is_streamed)	\
-	FLAG(is_estimated) FLAG(is_wrong_path) FLAG(asked.has_tools) FLAG(is_empty) \
-	FLAG(may_be_cut)
+	FLAG(is_estimated) FLAG(is_wrong_path) FLAG(asked.has_tools)	\
+	FLAG(is_empty) FLAG(may_be_cut)
 
 const char *
 capture_wire_find_path(const char *path)

@@ -256,7 +256,8 @@ log_runners_need_haste(const struct log_runners *runners,
 	LOG_RUNNER_EACH(runner, runners)
 		live += log_runner_can_answer(runner);
 	return live > 1 && tasks->count > 0 &&
-	    llabs(now_ms - tasks->list[tasks->count - 1].start.ms) < LOG_LATE_MS;
+	    llabs(now_ms - tasks->list[tasks->count - 1].start.ms) <
+	    LOG_LATE_MS;
 }
 
 bool
@@ -284,6 +285,9 @@ bool
 log_runners_is_due(const struct log_runner *runner,
     const struct log_tasks *tasks, int64_t now_ms)
 {
+	/* A late log cannot prompt the polls, so they follow the slots. */
+	bool is_ahead = runner->top >= 0 &&
+	    llabs(now_ms - runner->top_ms) < LOG_LATE_MS;
 	const struct log_task *task;
 
 	if (!log_runner_can_answer(runner))
@@ -291,6 +295,7 @@ log_runners_is_due(const struct log_runner *runner,
 	LOG_TASK_EACH(task, tasks) {
 		bool is_running = log_tasks_is_running(task);
 
+		is_ahead &= TASK_NUMBER(task) != runner->top;
 		if (task->runner != 0 && !(task->runner == runner->serial &&
 		    is_running))
 			continue;
@@ -298,7 +303,7 @@ log_runners_is_due(const struct log_runner *runner,
 		    llabs(now_ms - runner->asked.ms) >= POLL_MS))
 			return true;
 	}
-	return false;
+	return is_ahead;
 }
 
 static void
@@ -325,7 +330,7 @@ log_runners_answer(struct log_runners *runners, struct log_runner *runner,
 	struct log_task *task;
 
 	for (size_t i = 0; i < slots->count; i++, slot++) {
-		/* An idle slot can have an ID from before the log was opened. */
+		/* An idle slot's ID can be older than the followed log. */
 		if ((slot->busy || runner->loaded_line != 0 ||
 		    (runner->answered_line != 0 && slot->task > runner->top)) &&
 		    slot->task >= 0 && !has_shown(runner, slot->task))
@@ -347,6 +352,7 @@ log_runners_answer(struct log_runners *runners, struct log_runner *runner,
 		    (task->end.line == 0 ||
 		    now_ms - task->end.ms <= LOG_LATE_MS) &&
 		    log_runners_assign(runners, tasks, task) &&
-		    task->runner == runner->serial && log_tasks_is_running(task))
+		    task->runner == runner->serial &&
+		    log_tasks_is_running(task))
 			apply_slots(task, slots, now_ms);
 }

@@ -81,7 +81,8 @@ log_tasks_describe(const struct log_task *task, struct request_report *record)
 	record->ended_ns = record->advanced_ns = task->seen_ms * NS_PER_MS;
 	record->prompt_tokens = task->prompt_tokens;
 	record->cached_tokens = progress->cached;
-	record->progress.read_tokens = is_writing ? task->prompt_tokens : progress->read;
+	record->progress.read_tokens = is_writing ? task->prompt_tokens :
+	    progress->read;
 	record->progress.read_share = is_writing ? 1 : progress->read_share;
 	record->output_tokens = progress->written;
 	record->generation_ms = progress->writing_ms;
@@ -92,7 +93,8 @@ log_tasks_describe(const struct log_task *task, struct request_report *record)
 	if (task->end.line != 0)
 		describe_end(task, record);
 	else if (is_writing || progress->is_reading)
-		record->progress.phase = is_writing ? REPORT_WRITING : REPORT_READING;
+		record->progress.phase = is_writing ? REPORT_WRITING :
+		    REPORT_READING;
 }
 
 struct log_task *

@@ -6,43 +6,16 @@
 #include <stdlib.h>
 
 #include "serverlog/log_path.h"
+#include "serverlog/log_queue.h"
 
-/* A container engine can swap lines of the two outputs that are this close. */
-#define SWAP_MS		300
-/* The line of a request follows those that explain it within this time. */
-#define HOLD_MS		2000
 /* The lines about one failure are at most this far apart. */
 #define FAILURE_MS	5000
-/* A task that has stopped or is over waits this long for its last lines. */
-#define RELEASE_MS	1000
-/* One that is cut off waits this long for the news of its runner's death. */
-#define CUT_MS		3000
-/* A runner logs the cancellation of an invalid call within this time. */
-#define CALL_MS		1000
-/* A time that is further ahead precedes a change of the clock. */
-#define AHEAD_MS	20000
-/* A task waits this long for the polls that name its runner. */
-#define ASSIGN_MS	(LOG_LATE_MS + 100)
-/* A task that writes logs its progress every 3 s. */
-#define WRITING_MS	5000
-/* The first task of a runner starts this soon after its load. */
-#define FIRST_TASK_MS	500
-/* A working runner logs the progress of a task at least this often. */
-#define PROGRESS_MS	30000
-/* A new follower reads the start of a load or a task again for this long. */
-#define REREAD_MS	120000
 /* The bytes per second that are compared with the catalogue. */
 #define MATCH_BYTES	16384
 #define STATUS_BAD_REQUEST	400
 #define STATUS_NOT_FOUND	404
 #define STATUS_CLIENT_LEFT	499
 #define STATUS_NOT_IMPLEMENTED	501
-
-static struct log_pending *
-get_pending(struct log_tracker *tracker, size_t i)
-{
-	return &tracker->pending[(tracker->first + i) % LOG_PENDING_MAX];
-}
 
 static void
 confirm_failure(const struct log_tracker *tracker,
@@ -52,401 +25,6 @@ confirm_failure(const struct log_tracker *tracker,
 	record->has_server_error = true;
 	if (known_error_outranks(tracker->error, record->error))
 		record->error = tracker->error;
-}
-
-/* Return the first unclaimed truncation to that size, or to any for NaN. */
-static const struct log_truncation *
-claim_truncation(struct log_tracker *tracker, int64_t since_ms, uint64_t line,
-    double kept)
-{
-	struct log_truncation *cut = tracker->truncations;
-
-	for (size_t i = 0; i < LOG_TRUNCATIONS_MAX; i++, cut++) {
-		if (cut->at.line == 0 || cut->at.line > line ||
-		    cut->at.ms < since_ms || fabs(kept - cut->kept) > 1)
-			continue;
-		cut->at.line = 0;
-		return cut;
-	}
-	return NULL;
-}
-
-static void
-name_runner(struct log_tracker *tracker, struct log_task *task,
-    struct log_entry *entry)
-{
-	const struct log_runner *runner;
-
-	(void)log_runners_assign(&tracker->runners, &tracker->tasks, task);
-	runner = log_runners_find(&tracker->runners, task->runner);
-	if (runner == NULL)
-		return;
-	entry->blob = runner->blob;
-	entry->name = runner->name;
-}
-
-static void
-finish_task(struct log_tracker *tracker, struct log_pending *pending)
-{
-	struct log_task *task = log_tasks_find(&tracker->tasks,
-	    pending->task_line);
-	struct request_report *record = &pending->entry.record;
-	struct log_runner *runner;
-
-	if (task == NULL)
-		return;
-	record->may_be_cut = task->cancel_ms != 0;
-	name_runner(tracker, task, &pending->entry);
-	runner = log_runners_find(&tracker->runners, task->runner);
-	if (runner == NULL) {
-		if (task->start.ms - tracker->loading_ms < FIRST_TASK_MS)
-			record->load_ms = NAN;
-	} else if (task->start.ms - runner->loaded_ms <
-	    FIRST_TASK_MS + tracker->slack_ms) {
-		record->load_ms = runner->load_ms;
-		runner->load_ms = 0;
-	}
-}
-
-static void
-finish_request(struct log_tracker *tracker, struct log_pending *request)
-{
-	struct log_entry *entry = &request->entry;
-	struct request_report *record = &entry->record;
-	const struct log_truncation *cut;
-
-	if (!entry->has_run && !record->has_server_error)
-		entry->blob = entry->name = 0;
-	if (entry->has_run && !tracker->status.has_tokens &&
-	    (cut = claim_truncation(tracker, request->start_ms,
-	    request->end.line, NAN)) != NULL) {
-		record->is_truncated = true;
-		record->sent_tokens = cut->sent;
-		record->kept_tokens = cut->kept;
-	}
-}
-
-static void
-finish_oldest(struct log_tracker *tracker)
-{
-	struct log_pending *pending = get_pending(tracker, 0);
-	struct log_entry *entry = &pending->entry;
-
-	/* The warning about a call names nothing, so it can fit several. */
-	if (pending->is_suspect) {
-		entry->is_judged = true;
-		entry->record.has_server_error =
-		    tracker->suspects <= tracker->invalid_calls;
-		entry->has_run |= entry->record.has_server_error;
-		entry->record.result = entry->record.has_server_error ?
-		    REPORT_FAILED : REPORT_STOPPED;
-	}
-	if (entry->record.kind == REPORT_OF_TASK)
-		finish_task(tracker, pending);
-	else if (entry->record.kind == REPORT_OF_REQUEST)
-		finish_request(tracker, pending);
-	entry->has_tasks = tracker->status.has_tokens;
-	tracker->emit(tracker->context, entry);
-	tracker->status.position = entry->position;
-	/* Restarting the ring keeps most of its pages untouched. */
-	tracker->first = --tracker->pending_count == 0 ? 0 : tracker->first + 1;
-}
-
-static struct log_entry
-make_entry(const struct log_tracker *tracker)
-{
-	struct log_entry entry = { .record = log_wire_empty_record(),
-		.position = tracker->position,
-		.loading_ms = tracker->loading_ms };
-
-	entry.record.ended_ns = tracker->position.ns;
-	entry.record.load_ms = 0;
-	return entry;
-}
-
-static struct log_pending *
-add_pending(struct log_tracker *tracker)
-{
-	struct log_pending *pending;
-
-	if (tracker->pending_count == LOG_PENDING_MAX)
-		finish_oldest(tracker);
-	pending = get_pending(tracker, tracker->pending_count++);
-	*pending = (struct log_pending){ .entry = make_entry(tracker),
-		.end = tracker->now };
-	return pending;
-}
-
-/*
- * The tasks are in the same output as the warning, so they stand for their
- * requests if they are logged.  A runner can be slow to notice the end.
- */
-static void
-suspect_of_call(struct log_tracker *tracker, struct log_pending *pending)
-{
-	const struct request_report *record = &pending->entry.record;
-	int64_t delay_ms = record->ended_ns / NS_PER_MS -
-	    tracker->invalid_call_ms;
-	bool is_task = record->kind == REPORT_OF_TASK;
-
-	if (pending->is_suspect || is_task != tracker->status.has_tokens ||
-	    record->kind == REPORT_OF_PULL || log_path_embeds(record->path) ||
-	    record->result == REPORT_CLIENT_ERROR || delay_ms < -SWAP_MS ||
-	    delay_ms > (record->result == REPORT_STOPPED ? CALL_MS : SWAP_MS) ||
-	    tracker->invalid_call_ms < pending->start_ms)
-		return;
-	pending->is_suspect = true;
-	tracker->suspects++;
-}
-
-static void
-name_only_runner(const struct log_tracker *tracker, struct log_entry *entry)
-{
-	if (!tracker->load.is_alone)
-		return;
-	entry->blob = tracker->load.blob;
-	entry->name = tracker->load.name;
-}
-
-/* A sum that is cut in two belongs to no single request. */
-static void
-end_inputs(struct log_tracker *tracker, bool continues)
-{
-	struct log_entry *entry = &add_pending(tracker)->entry;
-
-	entry->record = tracker->inputs.sum;
-	entry->record.is_estimated = tracker->inputs.continues || continues;
-	entry->has_run = true;
-	if (tracker->load.start.ms * NS_PER_MS < entry->record.started_ns)
-		name_only_runner(tracker, entry);
-	tracker->inputs.sum.id = tracker->inputs.answered_ms = 0;
-	tracker->inputs.continues = continues;
-}
-
-static void
-add_input(struct log_tracker *tracker, const struct log_task *task)
-{
-	struct request_report *sum = &tracker->inputs.sum;
-
-	if (sum->id == 0) {
-		*sum = log_wire_empty_record();
-		log_tasks_describe(task, sum);
-		sum->path = LOG_PATH_EMBED;
-		sum->output_tokens = 0;
-	} else
-		sum->prompt_tokens += task->prompt_tokens;
-	sum->ended_ns = sum->advanced_ns = task->seen_ms * NS_PER_MS;
-}
-
-static void
-end_task(struct log_tracker *tracker, struct log_task *task)
-{
-	struct log_pending *pending;
-
-	task->end = tracker->now;
-	tracker->has_task_news = true;
-	if (task->is_child)
-		return;
-	if (task->result == REPORT_SERVED && isnan(task->output_tokens)) {
-		task->output_tokens = 0;
-		if (tracker->is_ollama) {
-			add_input(tracker, task);
-			return;
-		}
-	}
-	/* llama-server also cancels drover's polls, which have no slot. */
-	if (!tracker->is_ollama && task->result == REPORT_STOPPED &&
-	    task->cancel_line == task->start.line)
-		return;
-	pending = add_pending(tracker);
-	pending->task_line = task->start.line;
-	pending->entry.has_run = true;
-	pending->start_ms = task->start.ms;
-	log_tasks_describe(task, &pending->entry.record);
-	suspect_of_call(tracker, pending);
-}
-
-static void
-fail_task(struct log_tracker *tracker, struct log_task *task,
-    const struct known_error *error)
-{
-	task->result = REPORT_FAILED;
-	task->error = error;
-	if (task->over_ms == 0)
-		task->over_ms = tracker->now.ms;
-	end_task(tracker, task);
-}
-
-/* Return since when a task has been expected to end, or 0. */
-static int64_t
-get_due_ms(const struct log_task *task)
-{
-	if (task->end.line != 0 || log_tasks_is_running(task))
-		return 0;
-	if (task->result == REPORT_STOPPED)
-		return task->cancel_ms;
-	return isnan(task->output_tokens) ? task->over_ms : task->seen_ms;
-}
-
-static void
-find_orphans(struct log_tracker *tracker, int64_t now_ms)
-{
-	struct log_task *task;
-
-	LOG_TASK_EACH(task, &tracker->tasks) {
-		if (task->end.line != 0 || (now_ms - MAX(task->seen_ms,
-		    task->progress.polled_ms) < LOG_SILENT_MS &&
-		    !log_runners_have_left(&tracker->runners, task, false)))
-			continue;
-		task->is_orphan = log_runners_have_left(&tracker->runners, task,
-		    true);
-		if (log_tasks_is_running(task)) {
-			task->over_ms = now_ms;
-			tracker->has_task_news = true;
-		}
-	}
-}
-
-/*
- * End the tasks whose last lines are lost, as when Ollama evicts their runner.
- * Returns the earliest time at which another one may have ended, or "now_ms".
- */
-static int64_t
-end_due_tasks(struct log_tracker *tracker, int64_t now_ms)
-{
-	int64_t held_ms = now_ms, due_ms;
-	struct log_task *task;
-	bool is_cut;
-
-	tracker->runners.now_ms = now_ms != INT64_MAX ? now_ms : tracker->now.ms;
-	find_orphans(tracker, tracker->runners.now_ms);
-	LOG_TASK_EACH(task, &tracker->tasks) {
-		if ((due_ms = get_due_ms(task)) == 0)
-			continue;
-		is_cut = task->result == REPORT_SERVED &&
-		    isnan(task->output_tokens);
-		/* A poll has the real time, which is ahead of a late log. */
-		if (due_ms - now_ms < AHEAD_MS && now_ms - due_ms < (is_cut &&
-		    !task->is_orphan ? CUT_MS : RELEASE_MS)) {
-			held_ms = MIN(held_ms, due_ms);
-			continue;
-		}
-		if (is_cut)
-			task->result = REPORT_UNKNOWN;
-		end_task(tracker, task);
-	}
-	return held_ms;
-}
-
-static bool
-has_running_task(const struct log_tracker *tracker, int64_t since_ms)
-{
-	const struct log_task *task;
-
-	LOG_TASK_EACH(task, &tracker->tasks)
-		if (log_tasks_is_running(task) && task->start.ms >= since_ms &&
-		    isnan(task->progress.written))
-			return true;
-	return false;
-}
-
-static void
-end_due_inputs(struct log_tracker *tracker, int64_t now_ms)
-{
-	int64_t last_ms = tracker->inputs.sum.ended_ns / NS_PER_MS;
-
-	if (tracker->inputs.sum.id == 0)
-		return;
-	if (now_ms == INT64_MAX || (llabs(now_ms - last_ms) >= SWAP_MS &&
-	    !has_running_task(tracker, last_ms - SWAP_MS)))
-		end_inputs(tracker, false);
-	else if (tracker->inputs.answered_ms != 0 &&
-	    llabs(now_ms - tracker->inputs.answered_ms) >= HOLD_MS)
-		end_inputs(tracker, now_ms - last_ms < SWAP_MS);
-}
-
-/* Check whether a later line or poll can still change an entry. */
-static bool
-must_wait(struct log_tracker *tracker, const struct log_pending *pending,
-    int64_t now_ms)
-{
-	/* The clock may also have been set back. */
-	int64_t age_ms = llabs(now_ms - pending->end.ms);
-	const struct log_runner *runner;
-	struct log_task *task;
-
-	if (age_ms < SWAP_MS + (pending->is_suspect ? CALL_MS : 0))
-		return true;
-	if (age_ms >= ASSIGN_MS ||
-	    (task = log_tasks_find(&tracker->tasks, pending->task_line)) ==
-	    NULL || log_runners_assign(&tracker->runners, &tracker->tasks, task))
-		return false;
-	LOG_RUNNER_EACH(runner, &tracker->runners)
-		if (log_runner_can_answer(runner) &&
-		    (runner->answered_line < task->start.line ||
-		    now_ms - task->start.ms < LOG_LATE_MS))
-			return true;
-	return false;
-}
-
-static bool
-is_loading(const struct log_tracker *tracker)
-{
-	return tracker->load.start.line != 0 && tracker->load.end.line == 0;
-}
-
-static bool
-is_within(int64_t line_ms, int64_t now_ms, int64_t limit_ms)
-{
-	return line_ms != 0 && llabs(now_ms - line_ms) < limit_ms;
-}
-
-/* Check for a load, an error or a task whose access line may yet follow. */
-static bool
-awaits_request(const struct log_tracker *tracker, int64_t now_ms)
-{
-	const struct log_task *task;
-
-	if (is_within(tracker->error_ms, now_ms, HOLD_MS) ||
-	    is_within(tracker->loading_ms, now_ms,
-	    is_loading(tracker) ? REREAD_MS : HOLD_MS))
-		return true;
-	LOG_TASK_EACH(task, &tracker->tasks)
-		if (task->end.line == 0 &&
-		    is_within(task->start.ms, now_ms, REREAD_MS))
-			return true;
-	return tracker->inputs.sum.id != 0;
-}
-
-void
-log_tracker_advance(struct log_tracker *tracker, int64_t now_ms)
-{
-	struct log_status *status = &tracker->status;
-	int64_t held_ms = end_due_tasks(tracker, now_ms);
-
-	end_due_inputs(tracker, now_ms);
-	while (tracker->pending_count > 0 &&
-	    !must_wait(tracker, get_pending(tracker, 0), now_ms))
-		finish_oldest(tracker);
-	if (tracker->pending_count > 0)
-		held_ms = MIN(held_ms, get_pending(tracker, 0)->end.ms);
-	if (tracker->inputs.sum.id != 0)
-		held_ms = MIN(held_ms, tracker->inputs.answered_ms != 0 ?
-		    tracker->inputs.answered_ms : now_ms);
-	status->is_holding = held_ms != now_ms || tracker->pending_count > 0 ||
-	    tracker->inputs.sum.id != 0;
-	if (now_ms == INT64_MAX)
-		held_ms = now_ms = tracker->now.ms;
-	status->through_ms = held_ms;
-	status->loading_blob = is_loading(tracker) ? tracker->load.blob : 0;
-	status->loading_name = is_loading(tracker) ? tracker->load.name : 0;
-	/*
-	 * The next follower needs all the lines that explain a request, but
-	 * must not return to a flood.
-	 */
-	if (tracker->pending_count == 0 && (!tracker->is_ollama ||
-	    status->has_skipped || !awaits_request(tracker, now_ms)))
-		status->position = tracker->position;
 }
 
 static enum report_outcome
@@ -481,7 +59,7 @@ note_invalid_call(struct log_tracker *tracker)
 	tracker->invalid_calls++;
 	tracker->invalid_call_ms = tracker->now.ms;
 	for (size_t i = 0; i < tracker->pending_count; i++)
-		suspect_of_call(tracker, get_pending(tracker, i));
+		log_queue_suspect(tracker, get_pending(tracker, i));
 }
 
 /* Explain a request's end from the lines that Ollama has logged during it. */
@@ -547,7 +125,7 @@ charge_load(struct log_tracker *tracker, struct log_pending *request)
 static void
 add_request(struct log_tracker *tracker, const struct log_event *event)
 {
-	struct log_pending *request = add_pending(tracker);
+	struct log_pending *request = log_queue_add(tracker);
 	struct request_report *record = &request->entry.record;
 
 	/* Above a minute, a duration is cut to whole seconds. */
@@ -563,7 +141,7 @@ add_request(struct log_tracker *tracker, const struct log_event *event)
 		record->kind = REPORT_OF_PULL;
 		return;
 	}
-	name_only_runner(tracker, &request->entry);
+	log_queue_name_only(tracker, &request->entry);
 	record->is_concurrent = tracker->used_ms >
 	    request->start_ms + 2 * tracker->slack_ms;
 	/* It can have waited until the previous request ended. */
@@ -578,7 +156,7 @@ add_request(struct log_tracker *tracker, const struct log_event *event)
 		tracker->inputs.answered_ms = tracker->now.ms;
 	judge_request(tracker, request);
 	charge_load(tracker, request);
-	suspect_of_call(tracker, request);
+	log_queue_suspect(tracker, request);
 }
 
 /* Ollama waits 32 s after the last attempt at a part of a download. */
@@ -602,49 +180,10 @@ explain_pull(struct log_tracker *tracker)
 	}
 }
 
-/* Without polls, an idle runner is the only sign that a task's end is lost. */
-static bool
-seems_to_run(const struct log_tracker *tracker, const struct log_task *task)
-{
-	return log_tasks_is_running(task) && !task->is_child &&
-	    (tracker->runners.has_answers || !task->precedes_idle ||
-	    tracker->now.ms - task->seen_ms < WRITING_MS);
-}
-
-size_t
-log_tracker_list_running(struct log_tracker *tracker,
-    struct log_entry entries[LOG_RUNNING_MAX])
-{
-	struct log_entry *entry = entries;
-	struct log_task *task;
-
-	LOG_TASK_EACH(task, &tracker->tasks) {
-		if (!seems_to_run(tracker, task) ||
-		    entry == entries + LOG_RUNNING_MAX)
-			continue;
-		*entry = make_entry(tracker);
-		log_tasks_describe(task, &entry->record);
-		name_runner(tracker, task, entry);
-		entry->has_run = entry->is_running = true;
-		entry++;
-	}
-	return (size_t)(entry - entries);
-}
-
-/* Ollama logs nothing about the requests that its own end has cut off. */
 static void
 note_start(struct log_tracker *tracker)
 {
-	struct log_task *task;
-
-	LOG_TASK_EACH(task, &tracker->tasks)
-		if (seems_to_run(tracker, task) && task->seen_ms >=
-		    MAX(tracker->answered_ms - PROGRESS_MS, tracker->dead_ms)) {
-			task->result = REPORT_UNKNOWN;
-			end_task(tracker, task);
-			get_pending(tracker, tracker->pending_count -
-			    1)->entry.is_cut_off = true;
-		}
+	log_queue_cut_off(tracker);
 	log_tracker_advance(tracker, INT64_MAX);
 	log_runners_note_count(&tracker->runners, 0, 0, tracker->now.line);
 	tracker->tasks.count = 0;
@@ -722,7 +261,7 @@ note_error(struct log_tracker *tracker, const struct log_event *event)
 			.ns = tracker->position.ns, .error = tracker->error };
 	LOG_TASK_EACH(task, &tracker->tasks)
 		if (!tracker->is_ollama && task->end.line == 0)
-			fail_task(tracker, task, tracker->error);
+			log_queue_fail_task(tracker, task, tracker->error);
 }
 
 /*
@@ -753,7 +292,7 @@ note_load(struct log_tracker *tracker, const struct log_event *event)
 		if (event->count >= 1)
 			log_runners_note_count(runners, (size_t)event->count,
 			    tracker->load.runner, tracker->now.line);
-		find_orphans(tracker, tracker->now.ms);
+		log_queue_find_orphans(tracker, tracker->now.ms);
 		return;
 	}
 	if (event->kind == LOG_EVENT_LOAD) {
@@ -809,7 +348,8 @@ note_death(struct log_tracker *tracker, double wait_status)
 		if (task->end.line == 0 && task->result == REPORT_SERVED &&
 		    isnan(task->output_tokens) &&
 		    (task->over_ms != 0 || tracker->load.is_alone))
-			fail_task(tracker, task, crash->error != NULL ?
+			log_queue_fail_task(tracker, task,
+			    crash->error != NULL ?
 			    crash->error : known_error_find("runner_exited"));
 }
 
@@ -888,7 +428,8 @@ apply_task_event(struct log_tracker *tracker, const struct log_event *event)
 	if (event->kind == LOG_EVENT_LAUNCH)
 		(void)log_runners_assign(&tracker->runners, &tracker->tasks,
 		    task);
-	if (event->kind == LOG_EVENT_PROMPT && (cut = claim_truncation(tracker,
+	if (event->kind == LOG_EVENT_PROMPT &&
+	    (cut = log_queue_claim_cut(tracker,
 	    0, tracker->now.line, fmax(event->count, 0))) != NULL) {
 		task->is_truncated = true;
 		task->sent_tokens = cut->sent;
@@ -897,7 +438,7 @@ apply_task_event(struct log_tracker *tracker, const struct log_event *event)
 	if (task->end.line == tracker->now.line &&
 	    (event->kind == LOG_EVENT_RELEASE ||
 	    event->kind == LOG_EVENT_TASK_ERROR))
-		end_task(tracker, task);
+		log_queue_end_task(tracker, task);
 }
 
 void

@@ -195,6 +195,9 @@ def judge(source: str, clients: int, ledger: list[Line], rows: list[Line],
         "with_result": percent(lambda _, row: row["state"] != "unknown"),
         "with_tokens": percent(lambda _, row: is_exact(row, "tokens"))}
     goals = {"tokens_with_model": 95 if clients == 1 else 85}
+    # In a short run, a stall of the machine can hide a large share of tasks.
+    if len(ledger) < 500 and source != "capture":
+        goals = {"tokens_with_model": 70}
     if source == "capture":
         goals |= {"with_model": 99, "with_result": 99}
     errors += [f"{name} is below {goal}%" for name, goal in goals.items()

@@ -104,7 +104,8 @@ log_running_restore(struct log_running *running, struct log_entry *entry)
 	/* Its request has been counted already. */
 	entry->is_marked = known->advanced_ns <= first->doubted_ns &&
 	    first->doubted_ns != 0;
-	record->prompt_tokens = fmax(record->prompt_tokens, known->progress.read_tokens);
+	record->prompt_tokens = fmax(record->prompt_tokens,
+	    known->progress.read_tokens);
 	model_name_shorten(record->model, first->model);
 }
 

@@ -249,6 +249,7 @@ void
 log_watch_update(struct log_watch *watch, const struct log_watch_input *input)
 {
 	bool is_up = input->status->state == DROVER_BACKEND_STATE_UP;
+	int pid = input->status->server;
 
 	watch->is_up = is_up;
 	if (watch->is_ollama && (!input->status->mark.is_wanted ||
@@ -275,11 +276,11 @@ log_watch_update(struct log_watch *watch, const struct log_watch_input *input)
 		check_silence(watch, input);
 	if (input->status->state == DROVER_BACKEND_STATE_DOWN ||
 	    (is_up && watch->server != 0 && watch->server != input->server &&
-	    watch->pid != input->status->server))
+	    watch->pid != pid))
 		watch->exited_ns = input->own.now_ns;
 	/* The follower finds the runners through the server's process. */
-	if (is_up && (watch->server != input->server || (watch->stream.is_open &&
-	    input->status->server != 0 && watch->pid != input->status->server))) {
+	if (is_up && (watch->server != input->server || (pid != 0 &&
+	    pid != watch->pid && watch->stream.is_open))) {
 		watch->server = input->server;
 		watch->failures = 0;
 		retry_later(watch, input->now_ms);

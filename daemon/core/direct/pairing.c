@@ -15,6 +15,23 @@ pairing_get_start_ns(const struct request_report *report)
 	    llround(fmax(report->duration_ms, 0) * NS_PER_MS);
 }
 
+bool
+pairing_shares_runner(const struct pair_item *one,
+    const struct pair_item *other)
+{
+	return (one->weights != 0 && one->weights == other->weights) ||
+	    model_name_same(one->entry.record.model, other->entry.record.model);
+}
+
+void
+pairing_set_weights(struct pair_item *item, const struct backend_status *status)
+{
+	const struct backend_model *listed = backend_status_find(status,
+	    item->entry.record.model);
+
+	item->weights = listed != NULL ? listed->blob : 0;
+}
+
 /* The inputs of neighbouring requests for embeddings are one task. */
 static bool
 fits_inputs(const struct request_report *request,
@@ -65,7 +82,8 @@ fits_times(const struct request_report *request,
 	    !task->is_estimated && task->result == REPORT_STOPPED &&
 	    task->started_ns > request->ended_ns + slack_ns)
 		return false;
-	if (request->started_ns == 0 && request->duration_ms >= REPORT_PRECISE_MS)
+	if (request->started_ns == 0 &&
+	    request->duration_ms >= REPORT_PRECISE_MS)
 		start_ns -= NS_PER_S;
 	return task->started_ns >= start_ns - slack_ns;
 }
@@ -86,9 +104,8 @@ fits(const struct pairing *pairing, const struct pair_item *one,
 	    (request->stage == REQUEST_ENDED && !fits_result(request, task)))
 		return false;
 	return (request->task_id == 0 || request->task_id == task->id ||
-	    task->path[0] != '\0') &&
-	    (request->model[0] == '\0' || task->model[0] == '\0' ||
-	    model_name_same(request->model, task->model));
+	    task->path[0] != '\0') && (request->model[0] == '\0' ||
+	    task->model[0] == '\0' || pairing_shares_runner(one, other));
 }
 
 /* Return the only item that fits one that needs a partner, or NULL. */

@@ -6,11 +6,13 @@
 #ifndef DROVER_CORE_DIRECT_PAIRING_H
 #define DROVER_CORE_DIRECT_PAIRING_H
 
+#include "collect/backend.h"
 #include "serverlog/log_wire.h"
 
 /* A request from any source, or a task. */
 struct pair_item {
 	struct log_entry	 entry;
+	uint32_t		 weights;	/* its model's blob, or 0 */
 	/* It is known to have a partner, and all that can fit it are listed. */
 	bool			 needs_partner, is_settled;
 	/* It has a partner already, or must get none. */
@@ -62,6 +64,12 @@ pair_is_task(const struct pair_item *item)
 
 /* Return the time at which a request or a task has started. */
 int64_t	pairing_get_start_ns(const struct request_report *report);
+/* Call this once an item has its model. */
+void	pairing_set_weights(struct pair_item *item,
+	    const struct backend_status *status);
+/* Models with the same weights can share a runner, which has one name. */
+bool	pairing_shares_runner(const struct pair_item *one,
+	    const struct pair_item *other);
 /* Set the partners of the forced pairs, and exclude them. */
 void	pairing_solve(struct pairing *pairing);
 struct pair_survey pairing_survey(const struct pairing *pairing,

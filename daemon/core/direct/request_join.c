@@ -62,6 +62,7 @@ add_captured(struct request_join *join, const struct join_input *input,
 	report = &item->entry.record;
 	report->is_read = true;
 	port_requests_name(report, input->status);
+	pairing_set_weights(item, input->status);
 	if (report->load_ms < LOAD_MIN_MS)
 		report->load_ms = 0;
 	item->needs_partner = report->result == REPORT_SERVED &&
@@ -175,6 +176,7 @@ prepare_logged(struct pair_item *item, const struct join_input *input)
 		if (report->model[0] == '\0')
 			model_name_shorten(report->model,
 			    find_model(item, input));
+		pairing_set_weights(item, input->status);
 		return;
 	}
 	if (item->entry.is_marked)
@@ -411,7 +413,7 @@ name_request(struct pair_item *item, const struct pair_survey *survey,
 		model_name_shorten(report->model, model);
 }
 
-/* Returns false if the request must wait.  It is judged on a copy until then. */
+/* Returns false if the request must wait, so it is judged on a copy. */
 static bool
 report_request(struct request_join *join, const struct join_input *input,
     struct pair_item *original, bool may_wait)
@@ -476,7 +478,8 @@ report_task(struct request_join *join, const struct join_input *input,
 		return false;
 	if (!item->is_paired)
 		survey = pairing_survey(&join->ended, item);
-	if (survey.has_metered || (survey.count == 0 && (item->entry.is_marked ||
+	if (survey.has_metered || (survey.count == 0 &&
+	    (item->entry.is_marked ||
 	    get_coverage(item, input) != PORT_UNCOVERED)))
 		return true;
 	/* A poll shows whether the server's exit has cut off the request. */
@@ -508,7 +511,7 @@ report_task(struct request_join *join, const struct join_input *input,
 	return true;
 }
 
-/* Each source keeps its order, because a success ends the failures before it. */
+/* Each source keeps its order, because a success ends earlier failures. */
 static void
 report_ended(struct request_join *join, const struct join_input *input)
 {

@@ -79,7 +79,8 @@ judge_pair(struct pair_item *item, const struct pair_item *partner)
 	/* The runner's answer was complete, so Ollama has rejected it. */
 	if (request->result == REPORT_UNKNOWN && request->status == 500 &&
 	    task->result == REPORT_SERVED && task->path[0] == '\0' &&
-	    !task->may_be_cut && task->ended_ns <= request->ended_ns + PIPE_NS) {
+	    !task->may_be_cut &&
+	    task->ended_ns <= request->ended_ns + PIPE_NS) {
 		request->result = REPORT_FAILED;
 		request->has_server_error = true;
 	}

@@ -56,7 +56,8 @@ add_request(struct pairing *running, const struct pairing *previous,
 		return;
 	/* A request with output has a task, which is listed a little later. */
 	item->needs_partner = item->is_settled = (double)(now_ns - LISTED_NS -
-	    entry->record.started_ns) / NS_PER_MS > entry->record.first_token_ms;
+	    entry->record.started_ns) / NS_PER_MS >
+	    entry->record.first_token_ms;
 	if (before == NULL)
 		return;
 	item->entry.record.is_concurrent = before->is_concurrent;
@@ -100,7 +101,8 @@ list_items(struct pairing *running, const struct pairing *previous,
 			return;
 		/* A task can be forced on a request only if all are listed. */
 		item->needs_partner = (sees_own || !task->is_marked) &&
-		    (port->is_live ? port->running.count < CAPTURE_RUNNING_MAX &&
+		    (port->is_live ?
+		    port->running.count < CAPTURE_RUNNING_MAX &&
 		    task->record.started_ns >= port->periods[0].since_ns :
 		    !input->has_clients && task->is_marked);
 		item->is_settled = !task->is_marked ||
@@ -182,11 +184,14 @@ find_phase(const struct pairing *running, struct pair_item *item,
 	const struct pair_item *each;
 	unsigned int ahead = 0;
 
+	PAIRING_EACH(each, running)
+		is_loaded |= pair_is_task(each) &&
+		    pairing_shares_runner(each, item);
 	PAIRING_EACH(each, running) {
 		other = &each->entry.record;
 		if (pair_is_task(each) || other->started_ns >=
 		    request->started_ns || (is_loaded &&
-		    !model_name_same(other->model, request->model)))
+		    !pairing_shares_runner(each, item)))
 			continue;
 		if (ahead++ == 0 || other->started_ns < oldest->started_ns)
 			oldest = other;
@@ -226,6 +231,8 @@ running_join_update(struct request_join *join, const struct join_input *input)
 	struct pair_item *item;
 
 	list_items(&running, &join->running, input);
+	PAIRING_EACH(item, &running)
+		pairing_set_weights(item, input->status);
 	pairing_solve(&running);
 	PAIRING_EACH(item, &running) {
 		if (pair_is_task(item) || item->partner == NULL)
@@ -245,11 +252,11 @@ running_join_update(struct request_join *join, const struct join_input *input)
 			row++;
 			continue;
 		}
-		if (task != NULL) {
+		if (task != NULL)
 			take_progress(request, task);
+		if (task != NULL && task->model[0] == '\0')
 			model_name_shorten(task->model,
 			    report_get_model(request));
-		}
 		if (request->output_tokens > 0)
 			request->progress.phase = REPORT_WRITING;
 		else if (task == NULL)

@@ -227,7 +227,8 @@ direct_failures_record(struct direct_failures *failures,
 	} else if (is_interrupted(record)) {
 		/* Only a timer shows that the client has stopped the task. */
 		failure.is_stopped = record->result == REPORT_STOPPED &&
-		    (!failure.has_timer || record->duration_ms >= REPORT_PRECISE_MS);
+		    (!failure.has_timer ||
+		    record->duration_ms >= REPORT_PRECISE_MS);
 		if (!request.is_cut)
 			request.result = classify_timeout(&request, record);
 	} else if (record->result == REPORT_UNKNOWN && record->status >= 400) {

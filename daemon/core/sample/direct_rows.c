@@ -275,7 +275,8 @@ direct_rows_describe_running(const struct direct_counts *counts,
 	else if (report->generation_ms >= 0)
 		row->ttft = fmax(0, (double)(report->advanced_ns -
 		    report->started_ns) / NS_PER_MS - report->generation_ms);
-	if (report->progress.phase == REPORT_WAITING && report->progress.ahead > 0)
+	if (report->progress.phase == REPORT_WAITING &&
+	    report->progress.ahead > 0)
 		row->ahead = report->progress.ahead;
 	running->id = report->id;
 	running->behind_id = report->progress.behind_id;

@@ -84,7 +84,8 @@ static double
 estimate_s(const struct logged_work *work, const struct request_report *report)
 {
 	double speed = report->speed > 0 ? report->speed : work->output_speed;
-	double unread = report->prompt_tokens - fmax(report->progress.read_tokens, 0);
+	double unread =
+	    report->prompt_tokens - fmax(report->progress.read_tokens, 0);
 
 	if (!(speed > 0) || isnan(unread))
 		return NAN;

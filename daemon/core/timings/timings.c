@@ -242,7 +242,8 @@ find_response(struct timed_backend *backend, const struct routed_figures *task)
 		response = backend->models[i].breakdown.responses;
 		for (size_t j = 0; j < backend->models[i].breakdown.count;
 		    j++, response++)
-			if (llabs(response->at_ms - task->at_ms) < LOG_LATE_MS &&
+			if (llabs(response->at_ms - task->at_ms) <
+			    LOG_LATE_MS &&
 			    response->timing.tokens == task->tokens &&
 			    response->timing.prompt_tokens ==
 			    task->prompt_tokens && count++ == 0)
@@ -264,7 +265,8 @@ add_routed_tasks(const struct timings *timings, struct timed_backend *backend,
 		if (task->stage == REQUEST_ENDED && task->cached_tokens >= 0)
 			backend->tasks[backend->task_count++ %
 			    TIMINGS_TASKS_MAX] = (struct routed_figures){
-				timings->now_ms - (timings->core->sample->wall_ns -
+				timings->now_ms -
+				    (timings->core->sample->wall_ns -
 				    task->ended_ns) / NS_PER_MS,
 				task->prompt_tokens, task->cached_tokens,
 				task->output_tokens, task->prompt_ms,
@@ -272,7 +274,8 @@ add_routed_tasks(const struct timings *timings, struct timed_backend *backend,
 	}
 	for (size_t i = 0; i < TIMINGS_TASKS_MAX; i++)
 		if (timings->now_ms - backend->tasks[i].at_ms < FRESH_MS &&
-		    (timing = find_response(backend, &backend->tasks[i])) != NULL)
+		    (timing = find_response(backend,
+		    &backend->tasks[i])) != NULL)
 			complete_timing(timing, &backend->tasks[i]);
 }
 

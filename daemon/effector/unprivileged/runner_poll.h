@@ -23,7 +23,7 @@ struct runner_polls {
 	}		list[LOG_RUNNERS_MAX];
 };
 
-/* "server" may be 0.  A llama-server without --port is assumed to use "port". */
+/* "server" may be 0.  "port" is that of a llama-server without --port. */
 void	runner_polls_start(struct runner_polls *polls, int server,
 	    uint16_t port);
 /* Send the polls that are due, and apply the responses.  This hardly blocks. */

@@ -38,7 +38,9 @@ jq -c '.total | {requests, completed, errors, client_errors, abandoned,
     unknown_results}' "$work/usage.log"
 usage_has '.errors - .client_errors <= $clients.failed' ||
     fail 'drover has invented a failure'
-usage_has '.completed >= 0.95 * $clients.served and $clients.served > 1000' ||
+# A request that ends beside a cancelled one, or with its runner, has no result.
+usage_has '.completed + .unknown_results >= 0.95 * $clients.served and
+    .completed >= $clients.served / 2 and $clients.served > 1000' ||
     fail 'too few requests were counted as served'
 "$bin/droverstat" -1 -j -t fault >"$work/faults.log"
 no_match -E '"(requests|model)\.failing"' "$work/faults.log" ||

@@ -386,7 +386,8 @@ options_are_known_from_the_start(void)
 			CU_ASSERT_EQUAL(both[j]->asked.tokens, cases[i].tokens);
 			CU_ASSERT_EQUAL(both[j]->asked.context,
 			    cases[i].context);
-			CU_ASSERT_EQUAL(both[j]->asked.has_tools, cases[i].has_tools);
+			CU_ASSERT_EQUAL(both[j]->asked.has_tools,
+			    cases[i].has_tools);
 			CU_ASSERT_EQUAL(both[j]->finish, REPORT_FINISH_UNKNOWN);
 		}
 	}

@@ -137,7 +137,8 @@ advance(int seconds)
 		log_watch.horizon_ns = WALL_NS;
 		request_join_update(&watch.join, &(struct join_input){
 		    .records = &entry.records, .status = &status,
-		    .log = entry.log.state == SERVER_LOG_NONE ? NULL : &log_watch,
+		    .log = entry.log.state == SERVER_LOG_NONE ? NULL :
+		    &log_watch,
 		    .port = &watch.port, .is_followed = input.has_log,
 		    .listener = 1, .dead_model = "", .exited_model = "" });
 		log_watch.ready = 0;

@@ -396,6 +396,27 @@ a_restart_leaves_running_requests_to_the_log(void)
 	finish();
 }
 
+/* The runner keeps the name of the model that was requested first. */
+static void
+a_copy_of_a_model_gets_its_task(void)
+{
+	struct request_report request;
+
+	for (uint32_t blob = 7; blob <= 8; blob++) {
+		models[0].blob = 7;
+		models[1].blob = blob;
+		start(SERVER_LOG_FOLLOWED);
+		request = make_request("other", 3000);
+		request.is_estimated = true;
+		send_entry(&request, false);
+		COPY(end_task(&request)->model, "tiny:latest");
+		CU_ASSERT(has_counted(1) && last.is_estimated == (blob != 7));
+		CU_ASSERT_STRING_EQUAL(last.model, "other:latest");
+		finish();
+	}
+	models[0].blob = models[1].blob = 0;
+}
+
 static void
 an_older_log_adds_a_truncation(void)
 {
@@ -738,6 +759,7 @@ static const struct suite_test tests[] = {
 	{ "a task adds its details", a_task_adds_its_details },
 	{ "a restart leaves running requests to the log",
 	    a_restart_leaves_running_requests_to_the_log },
+	{ "a copy of a model gets its task", a_copy_of_a_model_gets_its_task },
 	{ "an older log adds a truncation", an_older_log_adds_a_truncation },
 	{ "the runner shows held tokens", the_runner_shows_held_tokens },
 	{ "progress needs a single owner", progress_needs_a_single_owner },

@@ -1,7 +1,7 @@
 /*
- * Compare the records with a ledger of generated requests.  The simulated Ollama
- * swaps three models between two runners, whose slots are polled.  Clients leave,
- * tool calls fail, and either output of the log can be late.
+ * Compare the records with a ledger of generated requests.  The simulated
+ * Ollama swaps three models between two runners, whose slots are polled.
+ * Clients leave, tool calls fail, and either output of the log can be late.
  */
 #include <inttypes.h>
 
@@ -222,7 +222,8 @@ load_model(int model)
 		.last = { -1, -1, -1, -1 } };
 	chain.models[model].state = DROVER_MODEL_STATE_LOADED;
 	WRITE(1, MESSAGE "\"starting llama-server\" cmd=\"x --model "
-	    "/blobs/sha256-%08x --port %d\"\n", chain.models[model].blob, ports);
+	    "/blobs/sha256-%08x --port %d\"\n", chain.models[model].blob,
+	    ports);
 }
 
 static void
@@ -327,8 +328,8 @@ check(struct score *score, bool is_right, const char *what,
 {
 	if (is_right || score->wrong++ >= 5)
 		return;
-	printf("\n    wrong %s: request %d of %s with fate %d and %d tokens has "
-	    "%s, result %d and %g of %g tokens ", what, (int)(job - jobs),
+	printf("\n    wrong %s: request %d of %s with fate %d and %d tokens "
+	    "has %s, result %d and %g of %g tokens ", what, (int)(job - jobs),
 	    chain.models[job->model].name, job->fate, job->written,
 	    report->model, report->result, report->output_tokens,
 	    report->prompt_tokens - 10);

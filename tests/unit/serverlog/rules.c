@@ -448,17 +448,20 @@ progress_of_a_task(void)
 	add(0, LAUNCH(1) PROMPT(1, 2000) BATCH(1, 32));
 	CU_ASSERT(list_running() == 1 && tracker.status.has_progress);
 	CU_ASSERT(task->prompt_tokens == 2000 && task->cached_tokens == 32);
-	CU_ASSERT(task->context_tokens == 4096 && isnan(task->progress.read_share));
+	CU_ASSERT(task->context_tokens == 4096 &&
+	    isnan(task->progress.read_share));
 	add(2000, BATCH(1, 500));
 	CU_ASSERT(list_running() == 1 && task->progress.read_share == 0.25);
-	CU_ASSERT(task->progress.read_tokens == 500 && task->cached_tokens == 32);
+	CU_ASSERT(task->progress.read_tokens == 500 &&
+	    task->cached_tokens == 32);
 	CU_ASSERT(task->advanced_ns - task->started_ns == 2 * NS_PER_S);
 	add(1000, SLOT(1, "n_gen = 3, n_remaining = 9, next token: 1 'a'"));
 	CU_ASSERT(list_running() == 1 && isnan(task->output_tokens));
 	add(20000, WRITTEN(1, 100));
 	CU_ASSERT(list_running() == 1 && task->output_tokens == 100);
 	CU_ASSERT(task->speed == 7.25 && task->generation_ms == 20000);
-	CU_ASSERT(task->progress.read_tokens == 2000 && task->progress.read_share == 1);
+	CU_ASSERT(task->progress.read_tokens == 2000 &&
+	    task->progress.read_share == 1);
 	/* The runner does not release the task in time. */
 	add(1000, CHAT(200, "25s") CANCEL(1));
 	CU_ASSERT(list_running() == 0 && finish() == 1);
