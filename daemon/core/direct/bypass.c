@@ -464,7 +464,8 @@ follow_backend(struct bypass *bypass, size_t which, bool has_consent,
 	follow_port(bypass, which, capture, has_consent, now_ns);
 	input.port = &capture->port;
 	input.log = follow_log(bypass, which, has_plan, now_ns);
-	input.is_followed = entry->log.state == SERVER_LOG_FOLLOWED;
+	input.is_followed = input.log != NULL &&
+	    entry->log.state == SERVER_LOG_FOLLOWED;
 	input.routed_count = list_routed(input.routed, bypass->core,
 	    status->name);
 	request_join_update(&capture->join, &input);

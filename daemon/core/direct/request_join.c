@@ -332,7 +332,7 @@ awaits_task(const struct pairing *ended, const struct pair_item *item,
 {
 	const struct request_report *report = &item->entry.record;
 
-	if (!input->is_followed || item->is_excluded ||
+	if (input->log == NULL || !input->is_followed || item->is_excluded ||
 	    input->records->now_ms - item->read_ms >= PORT_HOLD_MS ||
 	    (!input->log->is_ollama && report->result == REPORT_SERVED &&
 	    !report->is_estimated))
