@@ -60,8 +60,11 @@ name_devices(struct failure_series *series,
 			    FINDING_STATUS "%d/%06" PRIx64, status,
 			    series->keys.client >> 40);
 	} else {
+		/* The diagnosis of status 400 needs the server that gave it. */
 		model_name_shorten(series->device,
-		    series->type == SERIES_UNANSWERED && subject[0] != '\0' &&
+		    (series->type == SERIES_UNANSWERED ||
+		    (series->type == SERIES_REFUSED && status == 400)) &&
+		    subject[0] != '\0' &&
 		    (series->facts & FACT_WORKED) != 0 &&
 		    request->failure->removed_model == NULL ? subject :
 		    series->group);
