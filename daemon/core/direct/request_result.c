@@ -113,6 +113,26 @@ take_figures(struct request_report *request, const struct request_report *task)
 	request->context_tokens = task->context_tokens;
 }
 
+/*
+ * Only a runner's first task has its load, whichever request has caused that.
+ * A request can arrive during the load.  The load that Ollama reports to
+ * a client includes the wait for memory.
+ */
+static void
+take_load(struct request_report *request, const struct request_report *task)
+{
+	double outside_ms = fmax(request->duration_ms -
+	    fmax(task->duration_ms, 0), 0);
+
+	if (task->load_ms > 0)
+		request->load_ms = fmin(task->load_ms, outside_ms);
+	else if (!(request->load_ms > 0))
+		request->load_ms = 0;
+	/* The load that a logged request spans can be another model's. */
+	else if (!request->is_read)
+		request->load_ms = request->load_ms > outside_ms ? 0 : NAN;
+}
+
 void
 request_result_adopt(struct pair_item *item, const struct pair_item *partner)
 {
@@ -124,10 +144,8 @@ request_result_adopt(struct pair_item *item, const struct pair_item *partner)
 	request->is_pooled = partner->is_done && !request->is_read;
 	if (!request->is_pooled)
 		take_figures(request, task);
-	if (!embeds && !isnan(task->load_ms) &&
-	    (!request->is_read || !(request->load_ms > 0)))
-		request->load_ms = task->load_ms > request->duration_ms ?
-		    request->duration_ms : task->load_ms;
+	if (!embeds && !isnan(task->load_ms))
+		take_load(request, task);
 	request->is_concurrent |= task->is_concurrent;
 	if (task->sent_tokens > task->kept_tokens || task->is_truncated) {
 		request->is_truncated = task->is_truncated;
@@ -143,9 +161,9 @@ request_result_adopt(struct pair_item *item, const struct pair_item *partner)
 	/* The task was listed in the request's place while it ran. */
 	if (!request->is_pooled)
 		request->id = task->id;
-	request->wait_ms = task->is_concurrent || !(task->generation_ms >= 0) ?
-	    NAN : fmax(0, fmin(request->wait_ms, request->duration_ms -
-	    fmax(request->load_ms, 0) - task->duration_ms));
+	request->wait_ms = task->is_concurrent || !(task->generation_ms >= 0) ||
+	    isnan(request->load_ms) ? NAN : fmax(0, fmin(request->wait_ms,
+	    request->duration_ms - request->load_ms - task->duration_ms));
 	model_name_shorten(request->model, task->model);
 	item->entry.blob = partner->entry.blob;
 	item->entry.name = partner->entry.name;
