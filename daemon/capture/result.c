@@ -206,7 +206,8 @@ judge_content(const struct exchange *exchange, const char *message)
 	case TICKET_DONE:
 		return REPORT_SERVED;
 	case TICKET_NEUTRAL:
-		return message[0] != '\0' ? REPORT_CLIENT_ERROR : REPORT_SERVED;
+		return message[0] != '\0' ? REPORT_CLIENT_ERROR :
+		    REPORT_STOPPED;
 	default:
 		/* A last line that is longer than the tail may be an end. */
 		return exchange->response_bytes > length &&

@@ -30,6 +30,8 @@
 #define FAILED_LOAD_MS	100
 /* Ollama reports a shorter load even for a model that was loaded. */
 #define LOAD_MIN_MS	1000
+/* A slot passes from one task to the next within this time. */
+#define HANDOVER_NS	(JOIN_SLACK_NS / 2)
 #define STATUS_LEFT	499
 
 static struct pair_item *
@@ -464,6 +466,20 @@ report_request(struct request_join *join, const struct join_input *input,
 	return true;
 }
 
+/* llama-server logs no arrivals, and gives a waiting request a slot at once. */
+static bool
+may_have_waited(const struct pairing *ended, const struct pair_item *task)
+{
+	const struct pair_item *item;
+
+	PAIRING_EACH(item, ended)
+		if (item != task && pair_is_task(item) &&
+		    llabs(item->entry.record.ended_ns -
+		    task->entry.record.started_ns) < HANDOVER_NS)
+			return true;
+	return false;
+}
+
 /* Returns false if the task must wait. */
 static bool
 report_task(struct request_join *join, const struct join_input *input,
@@ -505,6 +521,8 @@ report_task(struct request_join *join, const struct join_input *input,
 	if (!is_ollama) {
 		task.has_server_error &= task.error != NULL;
 		task.started_ns = 0;
+		if (may_have_waited(&join->ended, item))
+			task.reason = "the times omit a possible wait for a slot";
 	}
 	sources_add_logged(input->records, input->status, input->listener,
 	    &task);
@@ -531,7 +549,7 @@ report_ended(struct request_join *join, const struct join_input *input)
 				report_captured(join, input, item);
 			/* The request must not vanish from the screens. */
 			else if (item->was_listed)
-				sources_add_captured_running(input->records,
+				sources_add_captured_held(input->records,
 				    &item->entry.record);
 			item->is_done = !is_port_held;
 		} else if (input->log == NULL ||

@@ -248,7 +248,7 @@ explain_logged(const struct request_report *logged)
 		    "the client left or the server failed" :
 		    "the log does not show whether the response was complete";
 	default:
-		return NULL;
+		return logged->result == REPORT_SERVED ? logged->reason : NULL;
 	}
 }
 
@@ -312,10 +312,13 @@ sources_add_captured(struct replica_records *records,
 	report.is_complete &= report.result == REPORT_SERVED;
 	report.is_read = true;
 	/* Some servers send the head of a stream before they start to work. */
-	report.may_be_cut |= report.result == REPORT_CANCELLED &&
-	    !isnan(report.first_token_ms);
+	report.may_be_cut |= (report.result == REPORT_CANCELLED ||
+	    report.result == REPORT_STOPPED) && !isnan(report.first_token_ms);
 	if (report.result == REPORT_UNKNOWN && report.reason == NULL)
 		report.reason = "capture has missed the end of the response";
+	else if (report.result == REPORT_STOPPED)
+		report.reason = "the server stopped the response, which kept "
+		    "repeating one token";
 	else if (report.result == REPORT_FAILED && report.status < 400)
 		report.reason = "the server closed the connection before the "
 		    "response was complete";
@@ -333,5 +336,20 @@ sources_add_captured_running(struct replica_records *records,
 	report.ended_ns = records->now_ns;
 	report.duration_ms = (double)MAX(report.ended_ns - report.started_ns,
 	    0) / NS_PER_MS;
+	report_progress(records, report, SOURCE_CAPTURE);
+}
+
+void
+sources_add_captured_held(struct replica_records *records,
+    const struct request_report *captured)
+{
+	struct request_report report = *captured;
+
+	report.is_read = true;
+	report.ended_ns = records->now_ns;
+	report.status = 0;
+	report.speed = NAN;
+	report.progress.phase = REPORT_PHASE_UNKNOWN;
+	report.reason = "the request has ended; waiting for the server's log";
 	report_progress(records, report, SOURCE_CAPTURE);
 }

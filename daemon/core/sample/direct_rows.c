@@ -272,7 +272,8 @@ direct_rows_describe_running(const struct direct_counts *counts,
 	row->given = row->started = report->started_ns;
 	if (report->is_streamed)
 		row->ttft = report->first_token_ms;
-	else if (report->generation_ms >= 0)
+	/* A task starts only after its request's load and wait. */
+	else if (report->is_read && report->generation_ms >= 0)
 		row->ttft = fmax(0, (double)(report->advanced_ns -
 		    report->started_ns) / NS_PER_MS - report->generation_ms);
 	if (report->progress.phase == REPORT_WAITING &&
@@ -281,7 +282,10 @@ direct_rows_describe_running(const struct direct_counts *counts,
 	running->id = report->id;
 	running->behind_id = report->progress.behind_id;
 	describe_progress(&running->progress, row, report, is_silent);
-	explain_progress(row, &running->progress, is_silent);
+	if (report->reason != NULL)
+		COPY(row->why, report->reason);
+	else
+		explain_progress(row, &running->progress, is_silent);
 }
 
 void

@@ -562,6 +562,17 @@ a_resumable_stream_may_outlive_its_connection(void)
 }
 
 static void
+a_stopped_stream_is_not_served(void)
+{
+	start("/api/chat", TAP_CHAT);
+	tap_send(&peer, TAP_SERVER, TAP_LINES);
+	for (int i = 0; i < 31; i++)
+		stream(TAP_TOKEN("a"));
+	stream("");
+	expect(REPORT_STOPPED, 200);
+}
+
+static void
 other_endings_of_conversations_are_known(void)
 {
 	start_conversation("llama.cpp", CONVERSATION, true);
@@ -592,6 +603,7 @@ other_endings_of_conversations_are_known(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a stopped stream is not served", a_stopped_stream_is_not_served },
 	{ "a decision is inference", a_decision_is_inference },
 	{ "a resumable stream may outlive its connection",
 	    a_resumable_stream_may_outlive_its_connection },

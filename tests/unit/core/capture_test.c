@@ -575,6 +575,85 @@ llama_server_has_one_model(void)
 	finish();
 }
 
+/* Log a request of 3 s and its task of 1 s, and return the request's load. */
+static double
+charge_load(bool is_read, double request_ms, double task_ms)
+{
+	struct request_report request, *task;
+
+	start(SERVER_LOG_FOLLOWED);
+	input.has_consent = is_read;
+	advance(5);
+	request = make_request("tiny", 3000);
+	request.load_ms = request_ms;
+	task = end_task(&request);
+	task->started_ns = task->ended_ns - NS_PER_S;
+	task->duration_ms = task->generation_ms = 1000;
+	task->load_ms = task_ms;
+	if (is_read)
+		send_entry(&request, false);
+	else
+		log_request(&request)->load_ms = request_ms;
+	advance(12);
+	CU_ASSERT(counts.requests[0].tokens == 20);
+	finish();
+	return last.load_ms;
+}
+
+static void
+only_a_load_counts_as_loading(void)
+{
+	/* Ollama's figure includes the wait for another model to finish. */
+	CU_ASSERT_EQUAL(charge_load(true, 2000, 260), 260);
+	/* The request has arrived during the load. */
+	CU_ASSERT_EQUAL(charge_load(false, 0, 5000), 1998);
+	/* A later request has had the runner's first task. */
+	CU_ASSERT(isnan(charge_load(false, 1200, 0)) && isnan(last.wait_ms));
+	CU_ASSERT_EQUAL(charge_load(false, 2500, 0), 0);
+}
+
+static void
+a_held_request_stops_advancing(void)
+{
+	struct request_report request;
+
+	start(SERVER_LOG_FOLLOWED);
+	log_watch.log.has_tokens = true;
+	request = make_request("tiny", 3000);
+	request.speed = 25;
+	send_entry(&request, true);
+	advance(1);
+	request.ended_ns = WALL_NS + 100 * NS_PER_MS;
+	send_entry(&request, false);
+	advance(2);
+	CU_ASSERT_FATAL(counts.running_count == 1);
+	CU_ASSERT_EQUAL(counts.running[0].row.duration, 3000);
+	CU_ASSERT(isnan(counts.running[0].progress.speed));
+	CU_ASSERT_PTR_NOT_NULL(strstr(counts.running[0].row.why, "has ended"));
+	finish();
+}
+
+static void
+a_possible_wait_is_admitted(void)
+{
+	struct request_report request;
+
+	start(SERVER_LOG_FOLLOWED);
+	input.has_consent = log_watch.is_ollama = false;
+	advance(5);
+	request = make_request("tiny", 500);
+	request.started_ns -= 500 * NS_PER_MS;
+	request.ended_ns -= 500 * NS_PER_MS;
+	(void)end_task(&request);
+	advance(1);
+	CU_ASSERT(last.kind == REPORT_OF_REQUEST && last.reason == NULL);
+	request = make_request("tiny", 1500);
+	(void)end_task(&request);
+	advance(1);
+	CU_ASSERT_PTR_NOT_NULL(last.reason);
+	finish();
+}
+
 /* Another program at the same address is served throughout. */
 static void
 a_program_without_answers_is_named(void)
@@ -756,6 +835,9 @@ static const struct suite_test tests[] = {
 	{ "an obstacle leaves the server to its log",
 	    an_obstacle_leaves_the_server_to_its_log },
 	{ "a burst is read between ticks", a_burst_is_read_between_ticks },
+	{ "only a load counts as loading", only_a_load_counts_as_loading },
+	{ "a held request stops advancing", a_held_request_stops_advancing },
+	{ "a possible wait is admitted", a_possible_wait_is_admitted },
 	{ "a task adds its details", a_task_adds_its_details },
 	{ "a restart leaves running requests to the log",
 	    a_restart_leaves_running_requests_to_the_log },
