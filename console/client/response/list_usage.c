@@ -114,6 +114,7 @@ list_usage(FILE *stream, const json_t *response)
 	long long untimed = json_get_integer(total, "untimed");
 	long long cached = json_get_integer(total, "cached_tokens");
 	long long rejected = json_get_integer(total, "client_errors");
+	long long unknown = json_get_integer(total, "unknown_results");
 	bool complete = json_get_flag(response, "complete");
 
 	print_range(stream, response);
@@ -139,6 +140,9 @@ list_usage(FILE *stream, const json_t *response)
 		    "or cancelled by an operator.\n",
 		    json_get_integer(total, "errors") - rejected, rejected,
 		    rejected == 1 ? "was" : "were");
+	if (unknown > 0)
+		fprintf(stream, "The result of %lld direct request%s is "
+		    "unknown.\n", unknown, unknown == 1 ? "" : "s");
 	if (unmetered > 0)
 		fprintf(stream, "The servers did not report all tokens of %lld "
 		    "direct request%s.\n", unmetered,

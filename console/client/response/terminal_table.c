@@ -124,12 +124,13 @@ format_cell(const struct fitting *layout, size_t row, int index,
 
 	if (value.type == VALUE_TIME)
 		return format_time(text, value.time_ns, layout->terminal->now);
-	for (size_t i = 0; value.type == VALUE_TEXT && i < ARRAY_SIZE(words);
-	    i++)
+	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
 		if (strcmp(words[i].table, layout->name) == 0 &&
 		    strcmp(words[i].column, column->name) == 0 &&
-		    strcmp(words[i].word, value.text) == 0)
-			value.text = words[i].text;
+		    strcmp(words[i].word, value_format(text, CELL_BYTES, &value,
+		    column->style)) == 0)
+			value = (struct value){ .type = VALUE_TEXT,
+				.text = words[i].text };
 	return value_format(text, CELL_BYTES, &value,
 	    value.type == VALUE_REAL && value.unit != UNIT_none ? STYLE_SHORT :
 	    column->style);

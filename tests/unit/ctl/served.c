@@ -383,6 +383,14 @@ unknown_tokens_are_empty_cells(void)
 }
 
 static void
+unknown_results_are_mentioned(void)
+{
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(list_usage, "{\"by\":[],"
+	    "\"total\":{\"unknown_results\":2},\"usage\":[{\"requests\":5}]}"),
+	    "The result of 2 direct requests is unknown.\n"));
+}
+
+static void
 small_estimates_keep_their_digits(void)
 {
 #define ESTIMATES "{\"estimated_wh\":12.3456789,\"estimated_cost\":3.2123e-8}"
@@ -466,6 +474,7 @@ list_has_progress_and_plain_numbers(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "unknown results are mentioned", unknown_results_are_mentioned },
 	{ "a list has progress, and plain numbers",
 	    list_has_progress_and_plain_numbers },
 	{ "a trace has the whole record", trace_has_the_whole_record },

@@ -184,7 +184,7 @@ estimates_and_unknown_results_are_marked(void)
 {
 	CU_ASSERT_STRING_EQUAL(print_on_terminal(80, VERB_REQUESTS,
 	    "{\"requests\":[{\"id\":\"a\",\"state\":\"unknown\",\"tokens\":8,"
-	    "\"estimated\":\"yes\"}]}"), "id  state  tokens\n"
+	    "\"status\":0,\"estimated\":\"yes\"}]}"), "id  state  tokens\n"
 	    "a   ended      ~8\n");
 }
 
