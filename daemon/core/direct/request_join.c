@@ -522,7 +522,7 @@ report_task(struct request_join *join, const struct join_input *input,
 		task.has_server_error &= task.error != NULL;
 		task.started_ns = 0;
 		if (may_have_waited(&join->ended, item))
-			task.reason = "the times omit a possible wait for a slot";
+			task.reason = "the times omit any wait for a slot";
 	}
 	sources_add_logged(input->records, input->status, input->listener,
 	    &task);
