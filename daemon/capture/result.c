@@ -231,7 +231,8 @@ judge(const struct exchange *exchange, enum exchange_ending ending,
 	if (ending == EXCHANGE_HALF_CLOSED) {
 		result = exchange->record.status >= 400 ?
 		    judge_status(exchange) : judge_content(exchange, message);
-		return result == REPORT_FAILED ? REPORT_CANCELLED : result;
+		return result == REPORT_FAILED || result == REPORT_STOPPED ?
+		    REPORT_CANCELLED : result;
 	}
 	if (exchange->record.status >= 400)
 		return judge_status(exchange);

@@ -468,16 +468,17 @@ report_request(struct request_join *join, const struct join_input *input,
 
 /* llama-server logs no arrivals, and gives a waiting request a slot at once. */
 static bool
-may_have_waited(const struct pairing *ended, const struct pair_item *task)
+may_have_waited(const struct request_join *join, const struct pair_item *task)
 {
+	int64_t started_ns = task->entry.record.started_ns;
 	const struct pair_item *item;
 
-	PAIRING_EACH(item, ended)
-		if (item != task && pair_is_task(item) &&
-		    llabs(item->entry.record.ended_ns -
-		    task->entry.record.started_ns) < HANDOVER_NS)
+	PAIRING_EACH(item, &join->ended)
+		if (item != task && pair_is_task(item) && llabs(
+		    item->entry.record.ended_ns - started_ns) < HANDOVER_NS)
 			return true;
-	return false;
+	/* The predecessor of a long task has been forgotten. */
+	return join->forgotten_ns > started_ns - HANDOVER_NS;
 }
 
 /* Returns false if the task must wait. */
@@ -521,7 +522,7 @@ report_task(struct request_join *join, const struct join_input *input,
 	if (!is_ollama) {
 		task.has_server_error &= task.error != NULL;
 		task.started_ns = 0;
-		if (may_have_waited(&join->ended, item))
+		if (may_have_waited(join, item))
 			task.reason = "the times omit any wait for a slot";
 	}
 	sources_add_logged(input->records, input->status, input->listener,

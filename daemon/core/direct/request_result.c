@@ -124,6 +124,9 @@ take_load(struct request_report *request, const struct request_report *task)
 	double outside_ms = fmax(request->duration_ms -
 	    fmax(task->duration_ms, 0), 0);
 
+	/* Ollama logs only the whole seconds of a long request. */
+	if (!request->is_read && request->duration_ms >= REPORT_PRECISE_MS)
+		outside_ms += MS_PER_S;
 	if (task->load_ms > 0)
 		request->load_ms = fmin(task->load_ms, outside_ms);
 	else if (!(request->load_ms > 0))

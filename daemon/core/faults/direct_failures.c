@@ -218,7 +218,9 @@ direct_failures_record(struct direct_failures *failures,
 	if (request.model != NULL &&
 	    (record->result == REPORT_SERVED || request.is_cut))
 		remember_model(failures, status, record);
-	if (record->result == REPORT_SERVED) {
+	/* Capture shows that a stop was the server's, and so no timeout. */
+	if (record->result == REPORT_SERVED ||
+	    (record->result == REPORT_STOPPED && record->is_read)) {
 		request.result = RESULT_SERVED;
 		/* The request may have been for a model that was failing. */
 		if (request.model == NULL)

@@ -312,13 +312,13 @@ sources_add_captured(struct replica_records *records,
 	report.is_complete &= report.result == REPORT_SERVED;
 	report.is_read = true;
 	/* Some servers send the head of a stream before they start to work. */
-	report.may_be_cut |= (report.result == REPORT_CANCELLED ||
-	    report.result == REPORT_STOPPED) && !isnan(report.first_token_ms);
+	report.may_be_cut |= report.result == REPORT_CANCELLED &&
+	    !isnan(report.first_token_ms);
 	if (report.result == REPORT_UNKNOWN && report.reason == NULL)
 		report.reason = "capture has missed the end of the response";
 	else if (report.result == REPORT_STOPPED)
-		report.reason = "the server stopped the response, which kept "
-		    "repeating one token";
+		report.reason = "the server ended the response early, after "
+		    "repeated tokens";
 	else if (report.result == REPORT_FAILED && report.status < 400)
 		report.reason = "the server closed the connection before the "
 		    "response was complete";

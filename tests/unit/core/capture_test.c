@@ -651,6 +651,11 @@ a_possible_wait_is_admitted(void)
 	(void)end_task(&request);
 	advance(1);
 	CU_ASSERT_PTR_NOT_NULL(last.reason);
+	advance(29);
+	request = make_request("tiny", 30000);
+	(void)end_task(&request);
+	advance(1);
+	CU_ASSERT(last.id == 1000 + request.id && last.reason != NULL);
 	finish();
 }
 

@@ -5,6 +5,7 @@
 
 #include "core/diagnose/observe.h"
 #include "core/replicas/sources.h"
+#include "core/timings/sources.h"
 #include "core/timings/timings.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -225,6 +226,18 @@ paging_is_named_without_a_restart(void)
 }
 
 static void
+an_unknown_load_is_no_wait(void)
+{
+	const struct request_report logged = { .result = REPORT_SERVED,
+		.duration_ms = 9000, .generation_ms = 1000, .load_ms = NAN,
+		.wait_ms = NAN, .output_tokens = 20, .is_concurrent = true };
+	struct request_timing timing;
+
+	CU_ASSERT_TRUE_FATAL(sources_convert_record(&logged, &timing));
+	CU_ASSERT_EQUAL(timing.wait_ms, 0);
+}
+
+static void
 only_repeated_loads_are_avoidable(void)
 {
 	struct breakdown_result result;
@@ -338,6 +351,7 @@ uncached_turns_and_waits_are_named(void)
 #define TEST(name)	{ #name, name }
 
 static const struct suite_test tests[] = {
+	{ "an unknown load is no wait", an_unknown_load_is_no_wait },
 	{ "a load after a crash follows no pause", a_crash_is_no_pause },
 	{ "a hang is no pause", a_hang_is_no_pause },
 	TEST(three_slow_responses_are_a_drop),
