@@ -26,6 +26,7 @@ struct pair_item {
 	bool			 was_listed, is_paired, is_done;
 	/* A runner has exited as it ended, or its task has logged no end. */
 	bool			 has_exit, is_cut;
+	bool			 is_unseen;	/* by the port's reader */
 };
 
 struct pairing {

@@ -133,7 +133,38 @@ get_coverage(const struct pair_item *item, const struct join_input *input)
 	/* A reader ends with its server, but the log's times can be later. */
 	return port_requests_cover(input->port, pairing_get_start_ns(report),
 	    pair_is_task(item) && report->result != REPORT_SERVED ? LATE_NS :
-	    JOIN_SLACK_NS);
+	    item->is_unseen ? 0 : JOIN_SLACK_NS);
+}
+
+static bool
+started_near(const struct request_report *captured, int64_t start_ns)
+{
+	return captured->is_read &&
+	    llabs(captured->started_ns - start_ns) <= JOIN_SLACK_NS;
+}
+
+/*
+ * A line that starts just after a reader's last status may be of a request that
+ * it has seen.  If it has reported none at that time, it may have stalled.
+ */
+static bool
+is_unseen(const struct request_join *join, const struct pair_item *item,
+    const struct port_requests *port)
+{
+	int64_t start_ns = pairing_get_start_ns(&item->entry.record);
+	int64_t after_ns = start_ns - port->periods[0].through_ns;
+	const struct pair_item *each;
+
+	if (!item->is_unseen && (pair_is_task(item) || !port->is_live ||
+	    after_ns <= 0 || after_ns > JOIN_SLACK_NS))
+		return false;
+	PAIRING_EACH(each, &join->ended)
+		if (started_near(&each->entry.record, start_ns))
+			return false;
+	PAIRING_EACH(each, &join->running)
+		if (started_near(&each->entry.record, start_ns))
+			return false;
+	return true;
 }
 
 /* Without tasks, only the line of a request shows that its prompt was cut. */
@@ -247,10 +278,13 @@ pair_ended(struct request_join *join, const struct join_input *input)
 	struct pairing *ended = &join->ended;
 	struct pair_item *item, *task;
 
-	PAIRING_EACH(item, ended)
-		if (!item->is_done && !item->is_paired &&
-		    !item->entry.record.is_read)
-			prepare_logged(item, input);
+	PAIRING_EACH(item, ended) {
+		if (item->is_done || item->is_paired ||
+		    item->entry.record.is_read)
+			continue;
+		item->is_unseen = is_unseen(join, item, input->port);
+		prepare_logged(item, input);
+	}
 	choose_slack(join, input);
 	pairing_solve(ended);
 	PAIRING_EACH(item, ended) {

@@ -52,6 +52,28 @@ the_log_stands_in_for_a_reader(void)
 }
 
 static void
+a_stall_loses_no_request(void)
+{
+	struct request_report request;
+
+	start(SERVER_LOG_FOLLOWED);
+	is_stopped = true;
+	/* It starts just after the reader's last status. */
+	request = make_request("tiny", 50);
+	(void)log_request(&request);
+	advance(20);
+	CU_ASSERT(has_counted(1) && ended[SOURCE_LOG] == 1);
+	/* This reader reports such a request before it stalls. */
+	is_stopped = true;
+	request = make_request("tiny", 50);
+	send_entry(&request, false);
+	(void)log_request(&request);
+	advance(20);
+	CU_ASSERT(has_counted(2) && ended[SOURCE_LOG] == 1);
+	finish();
+}
+
+static void
 a_late_log_counts_nothing_again(void)
 {
 	struct request_report request;
@@ -820,6 +842,7 @@ static const struct suite_test tests[] = {
 	    a_captured_success_ends_logged_failures },
 	{ "consent switches the source", consent_switches_the_source },
 	{ "the log stands in for a reader", the_log_stands_in_for_a_reader },
+	{ "a stall loses no request", a_stall_loses_no_request },
 	{ "a late log counts nothing again", a_late_log_counts_nothing_again },
 	{ "a loss is a gap beside a log", a_loss_is_a_gap_beside_a_log },
 	{ "a gap in a stream counts it once",
