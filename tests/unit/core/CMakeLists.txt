@@ -40,6 +40,8 @@ drover_unit_test(core-direct-gauges SOURCES direct_gauges_test.c
 	LIBS drover-core-parts)
 drover_unit_test(core-log-watch SOURCES log_watch_test.c LIBS drover-core-parts)
 drover_unit_test(core-capture SOURCES capture_test.c LIBS drover-core-parts)
+drover_unit_test(core-capture-tasks SOURCES capture_tasks_test.c
+	LIBS drover-core-parts)
 drover_unit_test(core-anomalies SOURCES anomalies_test.c LIBS drover-core-parts)
 drover_unit_test(core-unused-models SOURCES unused_models_test.c
 	LIBS drover-core-parts)

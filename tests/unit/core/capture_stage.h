@@ -1,5 +1,5 @@
 /*
- * The fixture of capture_test.c: one backend with a simulated clock.  A test
+ * The fixture of the capture tests: one backend with a simulated clock.  A test
  * supplies its log records, and sends drover-capture's messages over a socket.
  */
 #ifndef DROVER_TESTS_UNIT_CORE_CAPTURE_STAGE_H
@@ -52,7 +52,7 @@ static bool is_stopped;
 static unsigned int ended[REQUEST_SOURCES];
 static struct request_report last;
 
-static void
+static inline void
 send_message(json_t *message)
 {
 	char *text = json_dumps(message, JSON_COMPACT);
@@ -63,14 +63,14 @@ send_message(json_t *message)
 	uv_run(&loop, UV_RUN_NOWAIT);
 }
 
-static void
+static inline void
 send_entry(const struct request_report *record, bool is_running)
 {
 	send_message(capture_wire_pack_entry(
 	    &(struct capture_entry){ *record, is_running }));
 }
 
-static void
+static inline void
 end_reader(void)
 {
 	if (reader != -1)
@@ -79,7 +79,7 @@ end_reader(void)
 	running_count = 0;
 }
 
-static void
+static inline void
 play_reader(void)
 {
 	int connection = accept4(listener, NULL, NULL, 0);
@@ -103,7 +103,7 @@ play_reader(void)
 	send_message(capture_wire_pack_status(&port));
 }
 
-static void
+static inline void
 count_requests(void)
 {
 	const struct request_report *report;
@@ -123,7 +123,7 @@ count_requests(void)
 	direct_failures_report(&failures, &findings);
 }
 
-static void
+static inline void
 advance(int seconds)
 {
 	while (seconds-- > 0) {
@@ -147,7 +147,7 @@ advance(int seconds)
 	}
 }
 
-static void
+static inline void
 start(enum server_log_state log)
 {
 	listener = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
@@ -172,7 +172,7 @@ start(enum server_log_state log)
 	CU_ASSERT_EQUAL(watch.capture.state, SERVER_CAPTURE_READING);
 }
 
-static void
+static inline void
 finish(void)
 {
 	end_reader();
@@ -196,7 +196,7 @@ finish(void)
 }
 
 /* Return a stream of 20 tokens that ends just after the last tick. */
-static struct request_report
+static inline struct request_report
 make_request(const char *model, int64_t duration_ms)
 {
 	struct request_report report = log_wire_empty_record();
@@ -217,7 +217,7 @@ make_request(const char *model, int64_t duration_ms)
 	return report;
 }
 
-static struct request_report
+static inline struct request_report
 make_waiting(const char *model)
 {
 	struct request_report report = make_request(model, 100);
@@ -227,14 +227,14 @@ make_waiting(const char *model)
 	return report;
 }
 
-static struct request_report *
+static inline struct request_report *
 add_entry(struct log_entry *logged_entry)
 {
 	*logged_entry = (struct log_entry){ .record = log_wire_empty_record() };
 	return &logged_entry->record;
 }
 
-static struct request_report *
+static inline struct request_report *
 log_request(const struct request_report *request)
 {
 	struct request_report *record = add_entry(&logged[log_watch.ready++]);
@@ -251,7 +251,7 @@ log_request(const struct request_report *request)
 	return record;
 }
 
-static struct request_report *
+static inline struct request_report *
 log_task(const struct request_report *request)
 {
 	struct request_report *task = add_entry(
@@ -267,7 +267,7 @@ log_task(const struct request_report *request)
 }
 
 /* Log the end of a request's task, which has read 900 tokens. */
-static struct request_report *
+static inline struct request_report *
 end_task(const struct request_report *request)
 {
 	struct log_entry *logged_entry = &logged[log_watch.ready++];
@@ -285,7 +285,7 @@ end_task(const struct request_report *request)
 }
 
 /* Each second, a request appears in the log, and on a port that is read. */
-static void
+static inline void
 serve(int seconds)
 {
 	struct request_report request;
@@ -303,7 +303,7 @@ serve(int seconds)
 	}
 }
 
-static bool
+static inline bool
 has_counted(unsigned int total)
 {
 	advance(12);
