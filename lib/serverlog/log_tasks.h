@@ -6,7 +6,7 @@
 
 /* A further task replaces the oldest one that has ended. */
 #define LOG_TASKS_MAX	256
-/* A task that has shown no sign of life for this long has lost its end. */
+/* After this long without progress, a task's end is assumed to be unlogged. */
 #define LOG_SILENT_MS	600000
 
 /* The lines of a file get the time of their reading, so many have the same. */
