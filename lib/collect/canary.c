@@ -233,7 +233,7 @@ send_question(struct canary *canary)
 	uint64_t timeouts = driver->has_slots ? ABANDON_TIMEOUTS :
 	    ABANDON_NO_SLOTS;
 	json_t *value = NULL;
-	char *body, target[LOG_PATH_BYTES];
+	char *body, dated[LOG_PATH_BYTES], target[LOG_PATH_BYTES];
 	int error = driver->canary == NULL ? -EINVAL :
 	    driver->canary(question, &value);
 
@@ -244,10 +244,9 @@ send_question(struct canary *canary)
 		if (canary->embeds)
 			path = make_embedding(question, value);
 		if (question->is_marked) {
-			str_setf(target, sizeof(target), "%s" LOG_PATH_CANARY
-			    "%" PRId64 "&" LOG_PATH_MARK, path,
-			    clock_ms(CLOCK_REALTIME));
-			path = target;
+			str_setf(dated, sizeof(dated), "%s" LOG_PATH_CANARY
+			    "%" PRId64, path, clock_ms(CLOCK_REALTIME));
+			path = log_path_mark(target, dated);
 		}
 		body = json_dumps(value, JSON_COMPACT);
 		error = body == NULL ? -ENOMEM : http_client_post(
