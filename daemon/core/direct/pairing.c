@@ -15,6 +15,15 @@ pairing_get_start_ns(const struct request_report *report)
 	    llround(fmax(report->duration_ms, 0) * NS_PER_MS);
 }
 
+int64_t
+pairing_get_completion_ns(const struct pair_item *item)
+{
+	const struct request_report *task = &item->entry.record;
+
+	return task->result == REPORT_SERVED && task->path[0] == '\0' &&
+	    !item->entry.is_judged ? task->ended_ns : INT64_MAX;
+}
+
 bool
 pairing_shares_runner(const struct pair_item *one,
     const struct pair_item *other)
@@ -193,6 +202,8 @@ add_candidate(struct pair_survey *survey, const struct pair_item *item)
 	if (survey->load_ms != report->load_ms)
 		survey->load_ms = NAN;
 	survey->results |= 1U << report->result;
+	survey->completed_ns = MAX(survey->completed_ns,
+	    pairing_get_completion_ns(item));
 }
 
 static bool

@@ -53,6 +53,8 @@ struct pair_survey {
 	const char	*model, *client;
 	const struct known_error *error;
 	double		 load_ms;
+	/* The latest pairing_get_completion_ns() of them. */
+	int64_t		 completed_ns;
 	/* One of them is drover's own request, or was read from the port. */
 	bool		 has_metered;
 	/* Its group has as many tasks as requests, so it has a partner. */
@@ -71,6 +73,8 @@ pair_is_task(const struct pair_item *item)
 
 /* Return the time at which a request or a task has started. */
 int64_t	pairing_get_start_ns(const struct request_report *report);
+/* Return the time at which a task completed an answer, or else INT64_MAX. */
+int64_t	pairing_get_completion_ns(const struct pair_item *item);
 /* Call this once an item has its model. */
 void	pairing_set_weights(struct pair_item *item,
 	    const struct backend_status *status);

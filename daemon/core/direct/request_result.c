@@ -64,6 +64,17 @@ apply_result(struct pair_item *item, enum report_outcome result,
 	request->result = result;
 }
 
+/* The runner's answer was complete by then, so Ollama has rejected it. */
+static void
+detect_rejection(struct request_report *request, int64_t completed_ns)
+{
+	if (request->result == REPORT_UNKNOWN && request->status == 500 &&
+	    completed_ns <= request->ended_ns + PIPE_NS) {
+		request->result = REPORT_FAILED;
+		request->has_server_error = true;
+	}
+}
+
 static void
 judge_pair(struct pair_item *item, const struct pair_item *partner)
 {
@@ -77,13 +88,7 @@ judge_pair(struct pair_item *item, const struct pair_item *partner)
 	if (request->result == REPORT_STOPPED && request->status >= 400 &&
 	    !(task->output_tokens > 0))
 		request->result = REPORT_CANCELLED;
-	/* The runner's answer was complete, so Ollama has rejected it. */
-	if (request->result == REPORT_UNKNOWN && request->status == 500 &&
-	    task->result == REPORT_SERVED && task->path[0] == '\0' &&
-	    task->ended_ns <= request->ended_ns + PIPE_NS) {
-		request->result = REPORT_FAILED;
-		request->has_server_error = true;
-	}
+	detect_rejection(request, pairing_get_completion_ns(partner));
 }
 
 static void
@@ -208,6 +213,8 @@ judge_group(struct pair_item *item, const struct pair_survey *survey,
 		request->result = REPORT_UNKNOWN;
 	else
 		require_evidence(request);
+	if (survey->has_partner)
+		detect_rejection(request, survey->completed_ns);
 	request->has_server_error &= request->result == REPORT_FAILED;
 }
 

@@ -111,6 +111,23 @@ canary_after_rejected_answer(void)
 	CU_ASSERT(records[0].output_tokens == 6 && lone_count == 0);
 }
 
+/* Neither request can be paired, but both tasks were complete. */
+static void
+rejected_answer_in_group(void)
+{
+	begin(LOG_FRAMING_FILE);
+	add(0, LAUNCH(1) FINISH(1, 3, 6) CHAT(200, "9ms"));
+	add(30, LAUNCH(2) FINISH(2, 3, 16) CHAT(500, "9ms"));
+	CU_ASSERT(finish() == 2 && records[0].result == REPORT_SERVED);
+	CU_ASSERT(records[1].result == REPORT_FAILED && lone_count == 2);
+
+	/* This client can have left before the later task was complete. */
+	begin(LOG_FRAMING_FILE);
+	add(0, LAUNCH(1) FINISH(1, 3, 6) CHAT(500, "9ms"));
+	add(150, LAUNCH(2) FINISH(2, 3, 16) CHAT(200, "9ms"));
+	CU_ASSERT(finish() == 2 && records[0].result == REPORT_UNKNOWN);
+}
+
 #define INPUT(task, tokens)	LAUNCH(task) RELEASE(task, tokens)
 #define EMBED(duration)		ACCESS(200, duration, "/api/embed")
 
@@ -761,6 +778,7 @@ static const struct suite_test tests[] = {
 	{ "polls name a runner and show progress", polled_runners },
 	{ "one output can be over a second late", late_output },
 	{ "a canary claims no earlier task", canary_after_rejected_answer },
+	{ "a group of complete tasks proves it too", rejected_answer_in_group },
 	{ "a cancelled embedding has status 400", cancelled_embedding },
 	{ "a crash fails a stream with status 200", crashed_stream },
 	{ "an invalid tool call fails only its request", invalid_tool_call },
