@@ -25,7 +25,8 @@
 /* What is known about the model and the machine.  Unknown amounts are NaN. */
 struct fit_facts {
 	double		 file_bytes, disk_free, main_free;
-	double		 margin;	/* free, but not for models */
+	double		 margin;	/* free, but perhaps not for models */
+	double		 held;		/* on GPUs, by the server's processes */
 	const char	*basis;		/* of the estimate */
 	bool		 is_stored;
 	bool		 has_fitted;	/* on the GPU, at its last load here */
@@ -37,7 +38,7 @@ const char *
 fit_verdict_word(enum fit_verdict verdict)
 {
 	static const char *const words[] = { "unknown", "fits", "evicts",
-		"evicts", "partly", "no_memory", "no_disk" };
+		"evicts", "unknown", "partly", "no_memory", "no_disk" };
 
 	return words[verdict];
 }
@@ -128,9 +129,10 @@ measure_machine(struct model_fit *fit, struct fit_facts *facts,
     const struct fit_query *query)
 {
 	const struct drover_backend_row *backend = query->backend;
+	const struct drover_gpu_process_row *process;
 	const struct drover_device_row *gpu;
 	const struct drover_node_row *node;
-	double gpu_free = 0;
+	double gpu_free = 0, gpu_size = 0;
 
 	/* The node's figures say nothing about a server on another machine. */
 	if (isnan(backend->connections) &&
@@ -148,11 +150,18 @@ measure_machine(struct model_fit *fit, struct fit_facts *facts,
 		    strcmp(gpu->node, backend->node) == 0) {
 			facts->gpus++;
 			gpu_free += gpu->size - gpu->used;
+			gpu_size += gpu->size;
 		}
+	EACH(process, query, GPU_PROCESS)
+		if (query->evicts && facts->gpus > 0 &&
+		    is_here(query, process->node, process->backend))
+			facts->held += fmax(process->memory, 0);
 	fit->free = facts->gpus > 0 ? gpu_free : facts->main_free;
-	/* Servers differ in their margins, so a real load counts for more. */
-	if (!facts->has_fitted)
-		facts->margin = (double)facts->gpus * FIT_GPU_MARGIN;
+	facts->margin = (double)facts->gpus * FIT_GPU_MARGIN;
+	/* A load proves only that the margin is no more than it has left. */
+	if (facts->has_fitted)
+		facts->margin = fmin(facts->margin,
+		    fmax(gpu_size - fit->needed, 0));
 }
 
 static bool
@@ -196,26 +205,31 @@ evict_models(struct model_fit *fit, const struct fit_facts *facts,
 		    victim->memory, 0);
 		is_crowded = false;
 	}
-	return fmax(available, 0);
+	return available + facts->margin;
 }
 
 static void
 judge_memory(struct model_fit *fit, const struct fit_facts *facts,
     const struct fit_query *query)
 {
-	double available = evict_models(fit, facts, query);
+	double freed = evict_models(fit, facts, query);
+	/* A runner holds more than Ollama reports, and may not be listed. */
+	double most = fmax(freed, fit->free + facts->held);
 	bool has_space = fit->needed <= fit->free - facts->margin;
 
-	if (fit->needed <= available) {
+	if (fit->needed <= freed - facts->margin) {
 		fit->verdict = fit->evicted_count == 0 ? FIT_YES :
 		    has_space ? FIT_CROWDED : FIT_EVICTS;
 		ADD_TEXT(fit, "The model is likely to fit");
+	} else if (fit->needed <= most) {
+		fit->verdict = FIT_TIGHT;
+		ADD_TEXT(fit, "The model may or may not fit on the GPU");
 	} else if (facts->gpus > 0 &&
-	    !(fit->needed > available + facts->main_free)) {
+	    !(fit->needed > most + facts->main_free)) {
 		fit->verdict = FIT_PARTLY;
 		ADD_TEXT(fit, "The model is unlikely to fit on the GPU, so "
-		    "about %.0f%% would run on the CPU",
-		    ceil(100 - 100 * available / fit->needed));
+		    "about %.0f%% or more would run on the CPU",
+		    ceil(100 - 100 * most / fit->needed));
 	} else {
 		fit->verdict = FIT_NO;
 		ADD_TEXT(fit, "The model is unlikely to fit");
@@ -223,8 +237,9 @@ judge_memory(struct model_fit *fit, const struct fit_facts *facts,
 	ADD_TEXT(fit, ": it needs about %s, %s, and %s has %s of %s memory "
 	    "free", BYTES(fit->needed), facts->basis, query->backend->node,
 	    BYTES(fit->free), facts->gpus > 0 ? "GPU" : "main");
-	if (!has_space && fit->needed <= fit->free)
-		ADD_TEXT(fit, ", but a server usually leaves about %s unused",
+	if (fit->verdict == FIT_TIGHT ||
+	    (!has_space && fit->needed <= fit->free))
+		ADD_TEXT(fit, ", but a server may leave up to %s unused",
 		    BYTES(facts->margin));
 	ADD_TEXT(fit, ". Loading it would probably evict ");
 	for (size_t i = 0; i < fit->evicted_count; i++)

@@ -12,7 +12,7 @@
 
 /* Without metadata, the memory is guessed from the size of the files. */
 #define FIT_MEMORY_FACTOR	1.2
-/* llama.cpp moves layers to the CPU to leave this much free on each GPU. */
+/* By default, llama.cpp leaves this much free on each GPU. */
 #define FIT_GPU_MARGIN		0x1p30
 #define FIT_EVICTIONS_MAX	8
 
@@ -21,6 +21,7 @@ enum fit_verdict {
 	FIT_YES,
 	FIT_CROWDED,	/* it fits, but the server has its limit of models */
 	FIT_EVICTS,	/* it fits after other models have been unloaded */
+	FIT_TIGHT,	/* that depends on what the server leaves unused */
 	FIT_PARTLY,	/* a part of it would run on the CPU */
 	FIT_NO,
 	FIT_NO_DISK

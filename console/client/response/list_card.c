@@ -92,8 +92,9 @@ print_context(FILE *stream, const json_t *card)
 }
 
 static void
-print_memory(FILE *stream, const json_t *memory)
+print_memory(FILE *stream, const json_t *card)
 {
+	const json_t *memory = json_object_get(card, "memory");
 	double longest = json_get_number(memory, "gpu_context");
 	const char *gpus = json_get_integer(memory, "gpus") > 1 ?
 	    "these GPUs" : "this GPU";
@@ -107,12 +108,11 @@ print_memory(FILE *stream, const json_t *memory)
 	if (row_is(memory, "basis", "files"))
 		ADD("unknown, because drover does not know the model's layout");
 	print_line(stream, "Fits", line);
-	if (longest == 0)
-		ADD("too large for the available memory of %s", gpus);
-	else if (longest == json_get_number(memory, "trained_context"))
-		ADD("its whole context fits on %s", gpus);
+	/* More may fit, because servers differ in what they leave unused. */
+	if (longest == json_get_number(memory, "trained_context"))
+		ADD("its whole context should fit on %s", gpus);
 	else if (longest > 0)
-		ADD("at most about %s on %s", TOKENS(memory, "gpu_context"),
+		ADD("about %s should fit on %s", TOKENS(memory, "gpu_context"),
 		    gpus);
 	print_line(stream, "", line);
 	if (row_is(memory, "basis", "assumed"))
@@ -127,6 +127,8 @@ print_memory(FILE *stream, const json_t *memory)
 	else if (json_get_number(memory, "files") > 0)
 		ADD("its files have %s", BYTES(memory, "files"));
 	print_line(stream, "", line);
+	ADD("%s", json_get_text(json_object_get(card, "fit"), "text"));
+	print_line(stream, "Next load", line);
 }
 
 static void
@@ -238,7 +240,7 @@ list_cards(FILE *stream, const json_t *response)
 		    json_get_text(item, "backend"));
 		print_line(stream, i > 0 ? "\nModel    " : "Model", line);
 		print_context(stream, item);
-		print_memory(stream, json_object_get(item, "memory"));
+		print_memory(stream, item);
 		print_use(stream, item);
 		print_speeds(stream, item);
 		print_reloads(stream, json_object_get(item, "reloads"), least);

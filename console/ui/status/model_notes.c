@@ -243,6 +243,7 @@ model_fit_phrase(unsigned int verdict)
 		[FIT_YES] = "should fit",
 		[FIT_CROWDED] = "should fit, but may hit the model limit",
 		[FIT_EVICTS] = "should fit by evicting others",
+		[FIT_TIGHT] = "may or may not fit",
 		[FIT_PARTLY] = "would probably run partly on the CPU",
 		[FIT_NO] = "is unlikely to fit",
 		[FIT_NO_DISK] = "lacks disk space",

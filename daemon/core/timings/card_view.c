@@ -10,6 +10,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "replica/fit.h"
+#include "rules/target.h"
 
 #define GIB		0x1p30
 
@@ -340,6 +341,46 @@ pack_history(const struct model_card *card, int64_t now_s)
 	    card->events[0].at_s > now_s - CARD_EVENT_AGE_S);
 }
 
+static const void *
+next_published_row(const void *tables, enum drover_core_table table,
+    size_t *cursor)
+{
+	return table_image_next((const struct table_image *)tables + table,
+	    cursor);
+}
+
+void
+card_add_fit(const struct core_services *core, const char *backend,
+    const char *model, json_t *body)
+{
+	struct fit_query query = { .model = model,
+		.next_row = next_published_row, .tables = core->published };
+	char target[TARGET_BYTES];
+	json_t *evicted;
+	struct model_fit fit;
+	size_t slot = 0;
+
+	do {
+		query.backend = table_image_next(CORE_TABLE(core, BACKEND),
+		    &slot);
+		if (query.backend == NULL)
+			return;
+		target_of_backend(target, query.backend->node,
+		    query.backend->name);
+	} while (strcmp(target, backend) != 0);
+	query.evicts = backend_traits(query.backend->kind)->manages_models;
+	fit_estimate(&fit, &query);
+	evicted = json_array();
+	for (size_t i = 0; i < fit.evicted_count; i++)
+		json_array_append_new(evicted,
+		    json_string(fit.evicted[i]->name));
+	json_object_set_new(body, "fit", json_pack(
+	    "{s:s, s:o?, s:o?, s:o, s:s}",
+	    "verdict", fit_verdict_word(fit.verdict),
+	    "needed", json_real(fit.needed), "free", json_real(fit.free),
+	    "evicts", evicted, "text", fit.text));
+}
+
 static json_t *
 pack_card(const struct card_subject *subject)
 {
@@ -348,6 +389,7 @@ pack_card(const struct card_subject *subject)
 	const struct backend_model *model = subject->model;
 	const char *source;
 	double context = card_get_default_context(subject, &source);
+	char target[TARGET_BYTES];
 	struct card_setup setup;
 	json_t *object;
 
@@ -363,6 +405,9 @@ pack_card(const struct card_subject *subject)
 	    "memory", pack_memory(subject, &setup, context));
 	json_object_update_new(object, pack_history(card != NULL ? card :
 	    &empty, subject->core->sample->wall_ns / NS_PER_S));
+	target_of_backend(target, subject->core->name, subject->status->name);
+	if (model->state != DROVER_MODEL_STATE_LOADED)
+		card_add_fit(subject->core, target, model->name, object);
 	return object;
 }
 

@@ -24,6 +24,9 @@ double	card_get_default_context(const struct card_subject *subject,
 void	card_fill_row(struct drover_model_row *row,
 	    const struct core_services *core,
 	    const struct backend_model *model);
+/* Add the member "fit" for a model that "NODE/BACKEND" has not loaded. */
+void	card_add_fit(const struct core_services *core, const char *backend,
+	    const char *model, json_t *body);
 /* Return a new array with the model's card for each local backend. */
 json_t	*card_list(const struct core_services *core, const char *model);
 

@@ -27,6 +27,8 @@ generate() {
 
 output_has 'likely to fit' ctl n1 load n2/lost big --preview ||
     fail "the preview of a load has no estimate"
+output_has '^Next load .*likely to fit' ctl n1 model show big ||
+    fail "the card of a model has no estimate"
 output_has 'counts as one' ctl n1 load n2/lost big --preview ||
     fail "guessed slots are shown as a fact"
 ctl n1 -j model pull new:900000b n2/lost --preview |

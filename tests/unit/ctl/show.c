@@ -248,6 +248,10 @@ card_states_only_what_is_known(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(output, "512 (the model's maximum)"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(output, "at least 2 chats were cut"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(output, "9 for an unknown reason"));
+	printed(list_cards, "{\"cards\":[{\"memory\":{\"gpu_context\":0},"
+	    "\"fit\":{\"text\":\"It may fit.\"}}]}");
+	CU_ASSERT_PTR_NOT_NULL(strstr(output, "Next load It may fit.\n"));
+	CU_ASSERT_PTR_NULL(strstr(output, "this GPU"));
 }
 
 static const struct suite_test tests[] = {

@@ -12,6 +12,7 @@
 static struct drover_model_row models[4];
 static struct drover_backend_row backend;
 static struct drover_offload_row past;
+static struct drover_gpu_process_row runner;
 static struct drover_device_row gpu;
 static struct drover_node_row node;
 static struct model_fit fit;
@@ -34,6 +35,7 @@ begin(void)
 	models[2] = (struct drover_model_row){ .name = "idle", LOADED,
 		.memory_gpu = 4 * GIB, .expires = 5 };
 	models[3] = (struct drover_model_row){ .name = "third", HERE };
+	runner = (struct drover_gpu_process_row){ HERE };
 	evicts = true;
 }
 
@@ -41,7 +43,8 @@ static const void *
 next_row(const void *tables, enum drover_core_table table, size_t *cursor)
 {
 	const void *single[DROVER_TABLES] = { [DROVER_TABLE_NODE] = &node,
-		[DROVER_TABLE_DEVICE] = &gpu, [DROVER_TABLE_OFFLOAD] = &past };
+		[DROVER_TABLE_DEVICE] = &gpu, [DROVER_TABLE_OFFLOAD] = &past,
+		[DROVER_TABLE_GPU_PROCESS] = &runner };
 	size_t i = (*cursor)++;
 
 	(void)tables;
@@ -74,7 +77,7 @@ a_larger_model_evicts_more(void)
 	past.memory_last = 13 * GIB;
 	CU_ASSERT(gives("m", FIT_EVICTS, "evict idle and kept."));
 	past.memory_last = 44 * GIB;
-	CU_ASSERT(gives("m", FIT_PARTLY, "50% would run on the CPU"));
+	CU_ASSERT(gives("m", FIT_PARTLY, "48% or more would run on the CPU"));
 	evicts = false;
 	CU_ASSERT(gives("m", FIT_NO, "evict nothing."));
 }
@@ -97,13 +100,29 @@ the_margin_of_a_gpu_is_not_available(void)
 	evicts = false;
 	models[0].memory_needed = 0.2 * GIB;
 	gpu.used = 23.75 * GIB;
-	CU_ASSERT(gives("m", FIT_PARTLY, "about 100% would run on the CPU"));
-	CU_ASSERT(gives("m", FIT_PARTLY, "leaves about 1.0 GiB unused"));
+	CU_ASSERT(gives("m", FIT_TIGHT, "may leave up to 1.0 GiB unused"));
+	CU_ASSERT_STRING_EQUAL(fit_verdict_word(fit.verdict), "unknown");
+	/* That load may have had the whole GPU to itself. */
 	past.memory_last = 0.2 * GIB;
-	past.gpu_share_last = 90;
-	CU_ASSERT(gives("m", FIT_PARTLY, "as when it was last loaded"));
 	past.gpu_share_last = 100;
+	CU_ASSERT(gives("m", FIT_TIGHT, "as when it was last loaded"));
+	gpu.used = 0;
+	past.memory_last = 23.5 * GIB;
 	CU_ASSERT(gives("m", FIT_YES, "as when it was last loaded"));
+	past.gpu_share_last = 90;
+	CU_ASSERT(gives("m", FIT_TIGHT, "as when it was last loaded"));
+}
+
+static void
+only_other_programs_keep_their_memory(void)
+{
+	begin();
+	models[1].memory_gpu = 2 * GIB;
+	models[0].memory_needed = 18 * GIB;
+	runner.memory = 14 * GIB;
+	CU_ASSERT(gives("m", FIT_TIGHT, "evict idle and kept."));
+	runner.backend[0] = '\0';
+	CU_ASSERT(gives("m", FIT_PARTLY, "17% or more"));
 }
 
 static void
@@ -136,6 +155,8 @@ static const struct suite_test tests[] = {
 	    a_fourth_model_evicts_another },
 	{ "the margin of a GPU is not available",
 	    the_margin_of_a_gpu_is_not_available },
+	{ "only other programs keep their memory",
+	    only_other_programs_keep_their_memory },
 	{ "a new model is judged by its tag",
 	    a_new_model_is_judged_by_its_tag },
 	{ "only the memory of the server counts",
