@@ -12,7 +12,7 @@
 #define LOSS_MIN_SHARE		0.2
 #define DOMINANT_MS		10000
 #define DOMINANT_REQUESTS	3
-#define LONG_PROMPT		128	/* tokens */
+#define LONG_PROMPT		128	/* tokens, as in the phrase below */
 
 static const struct {
 	enum diagnosis_cause	 cause;
@@ -44,7 +44,7 @@ static const struct {
 	    "if they continue a chat, keep its tools, system prompt and "
 	    "history unchanged; for a routed request, droverctl trace shows "
 	    "what changed", NULL },
-	[LOSS_PROMPT] = { DIAGNOSIS_OVERLOAD, "reading prompts",
+	[LOSS_PROMPT] = { DIAGNOSIS_OVERLOAD, "prompts of 128 tokens or more",
 	    "shorten the prompts, or start them with the same text so that "
 	    "the server can reuse it", NULL },
 	[LOSS_PAGING] = { DIAGNOSIS_MEMORY,

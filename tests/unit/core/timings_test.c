@@ -33,8 +33,9 @@ static struct offload offload;
 static struct direct_counts counts;
 static const struct direct direct = { .counts = &counts };
 static struct config config = { .usage.clients = "chat=webui" };
+static struct table_image published[DROVER_TABLES];
 static const struct core_services core = { .options = &options,
-	.config = &config, .direct = &direct,
+	.config = &config, .direct = &direct, .published = published,
 	.backends = &backends, .sample = &sample, .router = &router,
 	.gpus = &gpus, .name = "n1", .timings = &timings, .offload = &offload };
 static struct request_report record;
@@ -382,6 +383,8 @@ uncached_turns_and_waits_are_named(void)
 	(void)respond(10, 25);
 	CU_ASSERT_EQUAL(explain().loss, LOSS_PROMPT);
 	CU_ASSERT_PTR_NULL(strstr(explain().phrase, "long"));
+	/* A note joins these two texts in one sentence. */
+	CU_ASSERT_PTR_NULL(strstr(explain().parts, explain().phrase));
 	record.is_concurrent = true;
 	record.duration_ms = 30000;
 	(void)respond(10, 25);
