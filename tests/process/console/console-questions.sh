@@ -46,7 +46,7 @@ await "the audit record" output_has request.cancel ctl audit
 
 keys N
 see ' of 2 requests failed'
-see 'tiny on n1 uses the CPU'
+see 'tiny on n1 fell back to the CPU'
 see 'tiny.* 2 '
 
 keys M

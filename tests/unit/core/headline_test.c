@@ -92,6 +92,10 @@ every_class_has_a_headline(void)
 	str_set(fault.class, sizeof(fault.class), "model.missing");
 	CU_ASSERT_STRING_EQUAL(FAULT_HEADLINE(&fault),
 	    "tiny is missing from ollama on n1");
+	/* This fault stays open after the model has been unloaded. */
+	str_set(fault.class, sizeof(fault.class), "model.offgpu");
+	CU_ASSERT_STRING_EQUAL(FAULT_HEADLINE(&fault),
+	    "tiny on n1 fell back to the CPU");
 	str_set(fault.class, sizeof(fault.class), "key.budget");
 	str_set(fault.device, sizeof(fault.device), "key/lab/team");
 	CU_ASSERT_STRING_EQUAL(FAULT_HEADLINE(&fault),
