@@ -75,7 +75,9 @@ residence_add(struct residence *residence, const struct ui_data *data,
 double
 request_speed(const struct drover_request_row *row)
 {
-	double generating = row->duration - row->ttft;
+	double generating = row->state == DROVER_REQUEST_STATE_DONE &&
+	    row->generation_time > 0 ? row->generation_time :
+	    row->duration - row->ttft;
 	double speed = token_speed_of_stream(row->tokens, generating);
 
 	/* Ollama divides all tokens by the time that follows the first one. */

@@ -7,10 +7,11 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "text/request_text.h"
 #include "view/history_parts.h"
 
 #define CHARTS_MAX	(2 * GRAPH_CURVES)
-#define FIGURE_WIDTH	15
+#define FIGURE_WIDTH	16
 #define LEVELS		8	/* bar heights within one cell */
 #define LOWEST_BLOCK	0x2581
 #define HEAVY_RULE	0x2501
@@ -23,6 +24,8 @@ struct strip {
 	const char	*counter;	/* of its total in the usage report */
 	/* The present value, which the stored history lacks, or NaN. */
 	double		 live;
+	/* The last response that has this figure, or NULL. */
+	const struct drover_request_row *last;
 };
 
 /* The position of the plots, and the period that they span. */
@@ -82,7 +85,7 @@ add_chart(struct strip *charts, int *count, const struct graph_curve *curve,
 	    strcmp(kinds[i].metric, curve->metric) != 0)
 		i++;
 	*chart = (struct strip){ curve, "", kinds[i].role, kinds[i].counter,
-		NAN };
+		NAN, NULL };
 	if (names_node && !graph_is_model(curve))
 		str_fmt(chart->label, sizeof(chart->label), "%s %s",
 		    CLIP(curve->node, 12), kinds[i].short_label);
@@ -189,24 +192,58 @@ get_live_value(const struct ui_data *data, const struct graph_curve *curve)
 	return NAN;
 }
 
+static double
+get_figure(const struct graph_curve *curve,
+    const struct drover_request_row *row)
+{
+	return is_speed(curve) ? request_speed(row) : row->early ? row->ttft :
+	    NAN;
+}
+
+static const struct drover_request_row *
+find_last(const struct ui_data *data, const struct graph_curve *curve)
+{
+	const struct drover_request_row *last = NULL;
+	double last_ms = 0, ended_ms;
+
+	if (graph_percentile(curve) == NULL || data_has_others(data))
+		return NULL;
+	ROW_EACH(row, data, request) {
+		ended_ms = (double)row->started / NS_PER_MS + row->duration;
+		if (row->state == DROVER_REQUEST_STATE_DONE &&
+		    ended_ms > last_ms && get_figure(curve, row) > 0) {
+			last = row;
+			last_ms = ended_ms;
+		}
+	}
+	return last;
+}
+
 /*
- * Format a curve's latest value, as in "last 40ms".  The curves have only the
- * finished requests, so a running response gives "now 14 tok/s" instead.
+ * Format the figure of a running response, as in "now 14 tok/s", or else of the
+ * last one.  A curve has only a histogram's bucket, which is an estimate.
  */
 static void
-format_latest(const struct graph_curve *curve, double live_speed,
-    char text[FORMAT_BYTES])
+format_latest(const struct strip *chart, char text[FORMAT_BYTES])
 {
-	const struct history_curve *data = &curve->data;
-	bool is_live = !isnan(live_speed);
-	int i = data->count - 1;
+	const struct graph_curve *curve = chart->curve;
+	const char *mark = "";
+	double value = chart->live;
+	int i = curve->data.count - 1;
 
-	while (i > 0 && isnan(data->columns[i].mean))
+	while (i > 0 && isnan(curve->data.columns[i].mean))
 		i--;
-	str_fmt(text, FORMAT_BYTES, "%s %s%s", is_live ? "now" : "last",
-	    FORMAT_SHORT(is_live ? live_speed :
-	    convert_value(curve, data->columns[i].mean),
-	    is_speed(curve) ? UNIT_per_s : UNIT_ms),
+	if (isnan(value) && chart->last != NULL) {
+		value = get_figure(curve, chart->last);
+		if (is_speed(curve))
+			mark = request_text_mark(chart->last, value);
+	} else if (isnan(value)) {
+		value = convert_value(curve, curve->data.columns[i].mean);
+		mark = REQUEST_ESTIMATE_MARK;
+	}
+	str_fmt(text, FORMAT_BYTES, "%s %s%s%s",
+	    isnan(chart->live) ? "last" : "now", mark,
+	    FORMAT_SHORT(value, is_speed(curve) ? UNIT_per_s : UNIT_ms),
 	    is_speed(curve) ? " tok/s" : "");
 }
 
@@ -228,7 +265,7 @@ format_figure(const struct ui *ui, const struct strip *chart,
 		str_fmt(text, FORMAT_BYTES, "%s in all",
 		    FORMAT_SHORT(total, UNIT_count));
 	else if (graph_percentile(curve) != NULL)
-		format_latest(curve, chart->live, text);
+		format_latest(chart, text);
 	else if (strcmp(curve->metric, "errors") == 0)
 		str_fmt(text, FORMAT_BYTES, "%s in all",
 		    FORMAT_SHORT(round(get_whole(curve)), UNIT_count));
@@ -346,13 +383,13 @@ add_comparison(char text[GRAPH_SPEC_BYTES], const struct timeline *timeline,
 
 	if (isnan(get_whole(&curves[now])))
 		return;
-	str_add(text, GRAPH_SPEC_BYTES, "%s%s%s%s", is_first ?
+	str_add(text, GRAPH_SPEC_BYTES, "%s%s~%s%s", is_first ?
 	    "typical " : ", ", now == TIMELINE_SPEED ? "speed " :
 	    "first token in ",
 	    FORMAT_SHORT(get_whole(&curves[now]), unit),
 	    now == TIMELINE_SPEED ? " tok/s" : "");
 	if (!isnan(get_whole(&curves[before])))
-		str_add(text, GRAPH_SPEC_BYTES, " (%s %s)",
+		str_add(text, GRAPH_SPEC_BYTES, " (%s ~%s)",
 		    is_first ? timeline_name_before(timeline) : "was",
 		    FORMAT_SHORT(get_whole(&curves[before]), unit));
 }
@@ -400,8 +437,10 @@ history_charts_draw(const struct ui *ui, const struct ui_data *data,
 		return;
 	for (int i = 0; i < count; i++, y += height) {
 		height = (rows + count - 1 - i) / count;
-		if (timeline->period.end_s > timeline->now_s)
+		if (timeline->period.end_s > timeline->now_s) {
 			charts[i].live = get_live_value(data, charts[i].curve);
+			charts[i].last = find_last(data, charts[i].curve);
+		}
 		draw_chart(ui, &charts[i], &axis, y, height, grid);
 	}
 	draw_marks(ui, &axis, y, grid);

@@ -172,8 +172,7 @@ today_has_users_and_comparison(void)
 	SHOWS("GPU memory");
 	SHOWS("peak >=");
 	SHOWS("91.0k in all");
-	SHOWS("62 tok/s (yesterday 31)");
-	SHOWS("last 60 tok/s");
+	SHOWS("~62 tok/s (yesterday ~31)");
 	CU_ASSERT(stage_row_of(&stage, "172.17.0.3        188") ==
 	    stage_row_of(&stage, "CLIENT") + 1);
 	LACKS("GAVE UP");
@@ -507,9 +506,27 @@ running_response_gives_present_speed(void)
 	stage_close(&stage);
 }
 
+static void
+last_response_gives_its_own_speed(void)
+{
+	open_history(MACHINE_IDLE, 40 * HOUR, 80, 24);
+	model_add(&stage.data, DROVER_TABLE_REQUEST,
+	    &(struct drover_request_row){ .id = "n1-last", .started = AGO(4),
+	    .state = DROVER_REQUEST_STATE_DONE, .tokens = 114, .ttft = 1900,
+	    .duration = 4000, .generation_time = 2000, .early = 1 });
+	CU_ASSERT_EQUAL(load(usage), 2);
+	SHOWS("last 57 tok/s");
+	stage_type(&stage, "<");
+	CU_ASSERT_EQUAL(load(usage), 2);
+	SHOWS("last ~");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"a running response gives the present speed",
 	    running_response_gives_present_speed},
+	{ "the last response gives its own speed",
+	    last_response_gives_its_own_speed },
 	{ "each change is named", each_change_is_named },
 	{ "an undone repair is listed at its end",
 	    undone_repair_is_listed_at_its_end },
