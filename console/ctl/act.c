@@ -11,10 +11,12 @@
 #include "lib/version.h"
 #include "list.h"
 #include "perform.h"
+#include "query_period.h"
 #include "request.h"
 #include "summary.h"
 #include "terminal_table.h"
 #include "text.h"
+#include "word.h"
 
 #define TERMINAL_WIDTH_DEFAULT	80
 
@@ -196,6 +198,10 @@ print_answer(const struct ctl_options *options, json_t *response)
 {
 	enum verb_id verb = options->call.verb->id;
 
+	if (verb == VERB_USAGE && row_is(response, "period", "day") &&
+	    query_period_splits_day(&options->call))
+		fputs("droverctl: this covers whole UTC days; for less, add "
+		    "--by hour or --by minute\n", stderr);
 	if (options->call.options[VERB_OPTION_CSV] != NULL) {
 		list_usage_missing(stderr, response);
 		list_usage_csv(stdout, response);

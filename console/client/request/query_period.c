@@ -113,3 +113,19 @@ query_period_add(char target[VERB_TARGET_BYTES], const struct verb_call *call,
 	return error == 0 && rows != NULL ? verb_query(target, "period", rows) :
 	    error;
 }
+
+bool
+query_period_splits_day(const struct verb_call *call)
+{
+	const char *texts[] = { call->options[VERB_OPTION_SINCE],
+		call->options[VERB_OPTION_UNTIL] };
+	int64_t ago_ms;
+
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+		if (texts[i] != NULL &&
+		    (when_parse_ago(texts[i], &ago_ms) == 0 ?
+		    ago_ms % (UTC_DAY_NS / NS_PER_MS) != 0 :
+		    !when_is_day(texts[i])))
+			return true;
+	return false;
+}

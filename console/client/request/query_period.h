@@ -5,6 +5,7 @@
 #ifndef DROVER_CONSOLE_CLIENT_QUERY_PERIOD_H
 #define DROVER_CONSOLE_CLIENT_QUERY_PERIOD_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "request.h"
@@ -15,5 +16,7 @@
  */
 int	query_period_add(char target[VERB_TARGET_BYTES],
 	    const struct verb_call *call, int64_t now_ns);
+/* Check whether the period has a time of day, or a distance such as "2h". */
+bool	query_period_splits_day(const struct verb_call *call);
 
 #endif

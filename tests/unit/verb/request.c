@@ -498,9 +498,28 @@ periods_are_resolved_in_the_local_zone(void)
 	tzset();
 }
 
+static bool
+splits_day(const char *command)
+{
+	struct line line;
+
+	CU_ASSERT_EQUAL_FATAL(read_line(&line, command, NULL), 0);
+	return query_period_splits_day(&line.call);
+}
+
+static void
+parts_of_a_day_are_recognized(void)
+{
+	CU_ASSERT(splits_day("usage --since 2m"));
+	CU_ASSERT(splits_day("usage --since today --until 00:20"));
+	CU_ASSERT_FALSE(splits_day("usage --since 7d --until now"));
+	CU_ASSERT_FALSE(splits_day("usage --since 2026-11 --until today"));
+}
+
 static const struct suite_test tests[] = {
 	{ "periods are resolved in the local zone",
 	    periods_are_resolved_in_the_local_zone },
+	{ "parts of a day are recognized", parts_of_a_day_are_recognized },
 	{ "command lines become requests", command_lines_become_requests },
 	{ "no option swallows a preview", no_option_swallows_a_preview },
 	{ "errors are reported in one line", errors_reported_in_one_line },
