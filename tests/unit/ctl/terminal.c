@@ -106,6 +106,18 @@ plan_summary_omits_routing(void)
 }
 
 static void
+cost_outlasts_latency(void)
+{
+#define MONTH	"{\"month\":\"2026-11\",\"requests\":5,\"errors\":0,"	\
+	"\"prompt_tokens\":9,\"output_tokens\":9,\"ttft_ms\":9.5,"	\
+	"\"duration_ms\":99.5,\"estimated_wh\":590.0,\"gpu_ms\":900,"	\
+	"\"estimated_cost\":0.177,\"abandoned\":0,\"cached\":0}"
+	(void)print_on_terminal(80, VERB_USAGE, "{\"by\":[\"month\"],"
+	    "\"usage\":[" MONTH "],\"total\":" MONTH "}");
+	CU_ASSERT_PTR_NOT_NULL(strstr(output, "out  est. Wh  est. cost"));
+}
+
+static void
 figures_have_units(void)
 {
 	check_text(print_on_terminal(80, VERB_NODES, "{\"nodes\":[{\"name\":"
@@ -219,6 +231,7 @@ static const struct suite_test tests[] = {
 	{ "an ID yields to a reason", id_yields_to_reason },
 	{ "every width fits and keeps the reason",
 	    every_width_fits_and_keeps_the_reason },
+	{ "the cost outlasts the latency", cost_outlasts_latency },
 	{ "figures have units", figures_have_units },
 	{ "only long, uncached prompts are noted",
 	    only_long_uncached_prompts_are_noted },
