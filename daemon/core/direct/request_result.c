@@ -121,7 +121,8 @@ take_figures(struct request_report *request, const struct request_report *task)
 /*
  * Only a runner's first task has its load, whichever request has caused that.
  * A request can arrive during the load.  The load that Ollama reports to
- * a client includes the wait for memory.
+ * a client also covers the preparation for the runner's start, but it includes
+ * any wait for another request to release the memory.
  */
 static void
 take_load(struct request_report *request, const struct request_report *task)
@@ -129,6 +130,9 @@ take_load(struct request_report *request, const struct request_report *task)
 	double outside_ms = fmax(request->duration_ms -
 	    fmax(task->duration_ms, 0), 0);
 
+	if (request->is_read && request->load_ms > 0 &&
+	    !request->is_concurrent && !task->is_concurrent)
+		return;
 	/* Ollama logs only the whole seconds of a long request. */
 	if (!request->is_read && request->duration_ms >= REPORT_PRECISE_MS)
 		outside_ms += MS_PER_S;

@@ -198,7 +198,8 @@ count_slots(const struct backend_status *status,
 /*
  * A request that no task fits waits if all slots of its model are taken; with a
  * free one, the server may still be preparing the prompt.  If the model is not
- * loaded, the request waits for those that hold the memory.
+ * loaded, the request waits for those that hold the memory.  The server may
+ * reorder requests that arrive together, so only one that it serves is named.
  */
 static void
 find_phase(const struct pairing *running, struct pair_item *item,
@@ -210,7 +211,7 @@ find_phase(const struct pairing *running, struct pair_item *item,
 	const struct request_report *other, *oldest = NULL;
 	unsigned int ahead = 0, tasks = 0;
 	const struct pair_item *each;
-	bool is_loaded, is_blocked;
+	bool is_loaded, is_blocked, is_served;
 
 	PAIRING_EACH(each, running)
 		tasks += pair_is_task(each) &&
@@ -219,11 +220,15 @@ find_phase(const struct pairing *running, struct pair_item *item,
 	    backend_status_serves(input->status, request->model);
 	PAIRING_EACH(each, running) {
 		other = &each->entry.record;
-		if (pair_is_task(each) || other->started_ns >=
-		    request->started_ns || (is_loaded &&
-		    !pairing_shares_runner(each, item)))
+		if (pair_is_task(each) || each == item ||
+		    (is_loaded && !pairing_shares_runner(each, item)))
 			continue;
-		if (ahead++ == 0 || other->started_ns < oldest->started_ns)
+		is_served = !isnan(other->first_token_ms) ||
+		    find_task(running, other->task_id) != NULL;
+		ahead += is_served ||
+		    other->started_ns < request->started_ns - JOIN_SLACK_NS;
+		if (is_served && (oldest == NULL ||
+		    other->started_ns < oldest->started_ns))
 			oldest = other;
 	}
 	if (is_loading(input, request->model, ahead == 0)) {
@@ -241,9 +246,10 @@ find_phase(const struct pairing *running, struct pair_item *item,
 		return;
 	request->progress.phase = REPORT_WAITING;
 	/* Only capture lists all the requests. */
-	if (request->is_read && oldest != NULL) {
+	if (request->is_read && ahead > 0) {
 		request->progress.ahead = ahead;
-		request->progress.behind_id = oldest->is_read ? oldest->id : 0;
+		request->progress.behind_id = oldest != NULL &&
+		    oldest->is_read ? oldest->id : 0;
 	}
 }
 

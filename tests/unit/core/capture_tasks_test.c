@@ -95,6 +95,34 @@ the_runner_shows_held_tokens(void)
 	finish();
 }
 
+static void
+arriving_together_proves_no_order(void)
+{
+	const struct direct_running *first = counts.running;
+	struct request_report unlisted;
+
+	start(SERVER_LOG_FOLLOWED);
+	unlisted = make_waiting("tiny");
+	COPY(log_task(&unlisted)->model, "tiny:latest");
+	advance(2);
+	running[running_count++] = make_waiting("tiny");
+	running[running_count++] = make_waiting("tiny");
+	running[1].started_ns += NS_PER_MS;
+	advance(3);
+	CU_ASSERT_FATAL(counts.running_count == 2);
+	for (int i = 0; i < 2; i++) {
+		CU_ASSERT_EQUAL(first[i].progress.phase,
+		    DROVER_REQUEST_PHASE_WAITING);
+		CU_ASSERT_STRING_EQUAL(first[i].progress.behind, "");
+		CU_ASSERT(isnan(first[i].progress.ahead));
+	}
+	/* Only the server's choice shows which of them is behind the other. */
+	running[1].first_token_ms = running[1].output_tokens = 20;
+	advance(1);
+	CU_ASSERT_STRING_EQUAL(first[0].progress.behind, first[1].row.id);
+	finish();
+}
+
 static bool
 routed_waits_after(int seconds)
 {
@@ -229,6 +257,8 @@ only_a_task_can_stall(void)
 	finish();
 }
 
+static bool has_neighbour;
+
 /* Log a request of 3 s and its task of 1 s, and return the request's load. */
 static double
 charge_load(bool is_read, double request_ms, double task_ms)
@@ -240,6 +270,12 @@ charge_load(bool is_read, double request_ms, double task_ms)
 	advance(5);
 	request = make_request("tiny", 3000);
 	request.load_ms = request_ms;
+	if (has_neighbour) {
+		running[running_count++] = request;
+		running[running_count++] = make_request("other", 5000);
+		advance(1);
+		running_count = 0;
+	}
 	task = end_task(&request);
 	task->started_ns = task->ended_ns - NS_PER_S;
 	task->duration_ms = task->generation_ms = 1000;
@@ -257,8 +293,12 @@ charge_load(bool is_read, double request_ms, double task_ms)
 static void
 only_a_load_counts_as_loading(void)
 {
+	/* The runner's figure omits what precedes its start. */
+	CU_ASSERT_EQUAL(charge_load(true, 2000, 260), 2000);
 	/* Ollama's figure includes the wait for another model to finish. */
+	has_neighbour = true;
 	CU_ASSERT_EQUAL(charge_load(true, 2000, 260), 260);
+	has_neighbour = false;
 	/* The request has arrived during the load. */
 	CU_ASSERT_EQUAL(charge_load(false, 0, 5000), 1998);
 	/* A later request has had the runner's first task. */
@@ -318,6 +358,8 @@ static const struct suite_test tests[] = {
 	{ "a copy of a model gets its task", a_copy_of_a_model_gets_its_task },
 	{ "an older log adds a truncation", an_older_log_adds_a_truncation },
 	{ "the runner shows held tokens", the_runner_shows_held_tokens },
+	{ "arriving together proves no order",
+	    arriving_together_proves_no_order },
 	{ "a routed request waits behind a task",
 	    a_routed_request_waits_behind_a_task },
 	{ "a cloud model waits for no memory",
