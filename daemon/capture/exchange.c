@@ -406,14 +406,20 @@ exchange_is_final(const struct exchange *exchange)
 }
 
 bool
+exchange_is_running(const struct exchange *exchange)
+{
+	return exchange->role == EXCHANGE_INFERENCE && exchange->is_received &&
+	    exchange->is_uploaded && !exchange->only_loads;
+}
+
+bool
 exchange_report(const struct exchange *exchange)
 {
 	const struct capture_shared *shared = exchange->shared;
 	struct capture_entry entry = { .record = exchange->record,
 		.is_running = true };
 
-	if (exchange->role != EXCHANGE_INFERENCE || !exchange->is_received ||
-	    !exchange->is_uploaded || exchange->only_loads)
+	if (!exchange_is_running(exchange))
 		return false;
 	result_describe_running(&entry.record, exchange);
 	shared->sink.entry(shared->sink.context, &entry);

@@ -95,6 +95,7 @@ void	exchange_add_response(struct exchange *exchange, const char *bytes,
 	    size_t length);
 /* Check whether a response that is still open has already shown its result. */
 bool	exchange_is_final(const struct exchange *exchange);
+bool	exchange_is_running(const struct exchange *exchange);
 /* Send the entry of a running request.  Returns false if it has none. */
 bool	exchange_report(const struct exchange *exchange);
 /* Send the exchange's last entry if it has one, and free it. */

@@ -5,6 +5,7 @@
 
 #include "capture/dialogue.h"
 #include "lib/hash.h"
+#include "lib/rate_limit.h"
 #include "lib/util.h"
 
 #define CONNECTIONS_MAX	2048
@@ -16,6 +17,8 @@
 /* A silent request whose end may have been dropped is given up sooner. */
 #define DOUBTED_NS	(600 * NS_PER_S)
 #define STATUS_NS	(CAPTURE_STATUS_MS * NS_PER_MS)
+/* New requests cause one early status a second, after a burst of several. */
+#define EARLY_BURST_NS	(4 * NS_PER_S)
 
 TAILQ_HEAD(capture_connections, capture_connection);
 
@@ -26,6 +29,7 @@ struct capture_connection {
 	struct in6_addr			 server;
 	uint32_t			 initial;	/* of the server */
 	int64_t				 seen_ns;
+	int64_t				 started_id;	/* the latest request */
 	struct dialogue			 dialogue;
 };
 
@@ -37,7 +41,8 @@ struct capture_reader {
 	struct capture_connections	busy, idle;
 	size_t				count;
 	int64_t				dropped_ns;
-	bool				has_news;
+	int64_t				paid_ns;	/* see rate_limit.h */
+	bool				has_news, has_start;
 };
 
 static struct capture_bucket *
@@ -172,7 +177,20 @@ set_time(struct capture_reader *reader, int64_t now_ns)
 	reader->shared.now_ns = now_ns;
 	/* A clock that has been set back must not delay the next status. */
 	if (now_ns < status->through_ns - STATUS_NS)
-		status->through_ns = now_ns - STATUS_NS;
+		reader->paid_ns = status->through_ns = now_ns - STATUS_NS;
+}
+
+static void
+note_start(struct capture_reader *reader, struct capture_connection *connection)
+{
+	const struct exchange *first =
+	    STAILQ_FIRST(&connection->dialogue.exchanges);
+
+	if (first == NULL || first->record.id == connection->started_id ||
+	    !exchange_is_running(first))
+		return;
+	connection->started_id = first->record.id;
+	reader->has_start = true;
 }
 
 void
@@ -194,6 +212,7 @@ capture_reader_add(struct capture_reader *reader,
 	reader->has_news = true;
 	if (connection != NULL) {
 		connection->seen_ns = packet->ns;
+		note_start(reader, connection);
 		requeue(reader, connection);
 	}
 }
@@ -235,7 +254,7 @@ send_status(struct capture_reader *reader)
 	struct capture_shared *shared = &reader->shared;
 	struct capture_connection *connection, *next;
 
-	reader->has_news = false;
+	reader->has_news = reader->has_start = false;
 	review_busy(reader);
 	for (connection = TAILQ_FIRST(&reader->idle); connection != NULL &&
 	    shared->now_ns - connection->seen_ns > IDLE_NS; connection = next) {
@@ -254,6 +273,12 @@ capture_reader_poll(struct capture_reader *reader, int64_t now_ns)
 	set_time(reader, now_ns);
 	if (reader->has_news && now_ns - status->through_ns >= STATUS_NS)
 		send_status(reader);
+	if (reader->has_start &&
+	    rate_limit_allows(reader->paid_ns, now_ns, EARLY_BURST_NS)) {
+		reader->paid_ns = rate_limit_charge(reader->paid_ns, now_ns,
+		    NS_PER_S);
+		send_status(reader);
+	}
 	if (!reader->has_news)
 		return -1;
 	return (int)((status->through_ns + STATUS_NS - now_ns) / NS_PER_MS) + 1;

@@ -321,6 +321,36 @@ a_quiet_port_needs_no_timer(void)
 }
 
 static void
+a_new_request_is_listed_at_once(void)
+{
+	start();
+	(void)tap_wait(&tap, 0);
+	ask();
+	(void)tap_wait(&tap, 0);
+	CU_ASSERT_EQUAL(tap.running_count, 1);
+
+	/* Neither its progress nor a flood multiplies the statuses. */
+	tap.statuses = 0;
+	tap_signal(&peer, TAP_SERVER, 0);
+	(void)tap_wait(&tap, 0);
+	CU_ASSERT_EQUAL(tap.statuses, 0);
+	for (int ms = 0; ms < 10000; ms += 20) {
+		respond();
+		ask();
+		(void)tap_wait(&tap, 20);
+	}
+	CU_ASSERT(tap.statuses <= 10000 / CAPTURE_STATUS_MS + 10 + 4);
+
+	respond();
+	tap.now_ns -= 3600 * NS_PER_S;
+	(void)tap_wait(&tap, 0);
+	ask();
+	(void)tap_wait(&tap, 0);
+	CU_ASSERT_EQUAL(tap.running_count, 1);
+	CU_ASSERT_EQUAL(tap.running[0].started_ns, tap.now_ns);
+}
+
+static void
 the_core_validates_each_member(void)
 {
 	json_t *object = json_loads("{\"id\":5,\"result\":0,\"status\":200,"
@@ -368,6 +398,7 @@ static const struct suite_test tests[] = {
 	{ "a flood of connections displaces no request",
 	    a_flood_of_connections_displaces_no_request },
 	{ "a quiet port needs no timer", a_quiet_port_needs_no_timer },
+	{ "a new request is listed at once", a_new_request_is_listed_at_once },
 	{ "the core validates each member", the_core_validates_each_member },
 };
 
