@@ -18,6 +18,7 @@
 #include "lib/util.h"
 #include "process/child_configuration.h"
 #include "process/log.h"
+#include "process/memory.h"
 
 /* Interval of segment heartbeats when samples are less frequent than this. */
 #define HEARTBEAT_MS	1000
@@ -95,6 +96,7 @@ handle_report(struct gpu_process *process)
 	log_info("%zu GPU%s%s%s", report.count, report.count == 1 ? "" : "s",
 	    report.driver[0] != '\0' ? ", driver " : "", report.driver);
 	process->ready = true;
+	memory_settle();
 	(void)child_ready();
 }
 
@@ -225,6 +227,7 @@ main(int argc, char **argv)
 	static struct gpu_process process;
 	sigset_t set;
 
+	memory_begin();
 	process.config = child_begin("gpu", "parent", argc, argv,
 	    &process.options, &process.attended);
 	sigemptyset(&set);
