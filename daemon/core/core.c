@@ -87,7 +87,8 @@ heart_fired(uv_timer_t *timer)
 	 * Use the elapsed time, so that a stalled core sends a heartbeat as
 	 * soon as it resumes.
 	 */
-	if (now_ms - core->heartbeat_ms <= CHILD_SIGN_MS - HEARTBEAT_MS)
+	if (now_ms - core->heartbeat_ms + HEARTBEAT_MS <=
+	    (pace_is_idle() ? PACE_IDLE_MS : CHILD_SIGN_MS))
 		return;
 	core->heartbeat_ms = now_ms;
 	(void)child_ready();

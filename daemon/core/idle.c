@@ -22,8 +22,8 @@
 #include "text/request_routine.h"
 #include "text/request_time.h"
 
-/* An idle server uses fewer clock ticks of CPU time in a second. */
-#define WORKING_TICKS	10
+/* An idle server uses less CPU time in a second. */
+#define WORKING_NS	(100 * NS_PER_MS)
 /* The router lists a request for at least this long after its end. */
 #define LISTED_NS	(2 * NS_PER_S)
 /* A desktop alone keeps a GPU busy for a smaller share of the time. */
@@ -130,42 +130,65 @@ idle_mode_stop(struct core *core)
 		close(idle->readers);
 }
 
-/* Returns false if one of the server's processes has exited or is stopped. */
-static bool
+/* Returns -1 if the process has gone. */
+static int64_t
+read_cpu_ns(int pid)
+{
+	struct timespec used;
+	clockid_t clock;
+
+	return clock_getcpuclockid(pid, &clock) != 0 ||
+	    clock_gettime(clock, &used) != 0 ? -1 :
+	    used.tv_sec * NS_PER_S + used.tv_nsec;
+}
+
+static void
 add_signs(struct server_signs *signs, const struct backend_entry *entry)
 {
 	const struct work *work = &entry->work;
-	struct process_stat process;
 	struct tcp_counts tcp = { 0 };
-	clockid_t clock;
 
-	for (size_t i = 0; i < work->count; i++) {
-		if (!process_read(work->members[i].pid, &process) ||
-		    strchr("TtXZ", process.state) != NULL)
-			return false;
-		signs->ticks += process.ticks;
-	}
+	for (size_t i = 0; i < work->count; i++)
+		signs->cpu_ns += read_cpu_ns(work->members[i].pid);
 	/* Capture reports each request by itself. */
 	if (entry->hosted || entry->capture.state == SERVER_CAPTURE_READING)
-		return true;
+		return;
 	(void)netns_count_tcp(work->server != 0 ? work->server : getpid(),
 	    &tcp);
 	signs->hidden += work->contained ? tcp.established : 0;
 	signs->hash = hash_add(hash_add(signs->hash, tcp.accepted),
 	    tcp.established);
 	/* Any use of the CPU can be a request on an open connection. */
-	signs->hash = hash_add(signs->hash, (uint64_t)(work->server != 0 &&
-	    clock_getcpuclockid(work->server, &clock) == 0 ? clock_ns(clock) :
-	    clock_ns(CLOCK_MONOTONIC)));
-	return true;
+	signs->hash = hash_add(signs->hash, (uint64_t)(work->server != 0 ?
+	    read_cpu_ns(work->server) : clock_ns(CLOCK_MONOTONIC)));
 }
 
 static bool
-read_signs(const struct backends *backends, struct server_signs *signs)
+is_running(const struct work *work)
+{
+	struct process_stat process;
+
+	for (size_t i = 0; i < work->count; i++)
+		if (!process_read(work->members[i].pid, &process) ||
+		    strchr("TtXZ", process.state) != NULL)
+			return false;
+	return true;
+}
+
+/*
+ * Returns false if a server's process has exited or is stopped.  Either takes
+ * some CPU time, which is much cheaper to read than the state.
+ */
+static bool
+read_signs(const struct backends *backends, struct server_signs *signs,
+    int64_t known_ns)
 {
 	*signs = (struct server_signs){ .hash = HASH_START };
 	for (size_t i = 0; i < backends->published; i++)
-		if (!add_signs(signs, backends_get_entry(backends, i)))
+		add_signs(signs, backends_get_entry(backends, i));
+	for (size_t i = 0; signs->cpu_ns != known_ns &&
+	    i < backends->published; i++)
+		if (!is_running(&backends_get_entry(backends, i)->work))
 			return false;
 	return true;
 }
@@ -203,8 +226,9 @@ idle_mode_check_servers(struct core *core)
 	if (clock_ns(CLOCK_BOOTTIME) - core->sample.boottime_ns >
 	    (PACE_IDLE_MS + MS_PER_S) * NS_PER_MS)
 		pace_note(PACE_EVENT);
-	if (!read_signs(&core->backends, now) || now->hidden > before.hidden ||
-	    now->ticks >= before.ticks + WORKING_TICKS ||
+	if (!read_signs(&core->backends, now, before.cpu_ns) ||
+	    now->hidden > before.hidden ||
+	    now->cpu_ns >= before.cpu_ns + WORKING_NS ||
 	    (now->hash != before.hash && have_ports_changed(core)))
 		pace_note(PACE_EVENT);
 }
@@ -286,8 +310,8 @@ idle_mode_end_tick(struct core *core)
 	    IN_OPEN | IN_ACCESS) == -1 || has_work(core))
 		pace_note(PACE_EVENT);
 	(void)take_signs(core);
-	if (is_quiet(core) &&
-	    (!read_signs(&core->backends, &core->idle.servers) || (!was_idle &&
+	if (is_quiet(core) && (!read_signs(&core->backends, &core->idle.servers,
+	    INT64_MIN) || (!was_idle &&
 	    config_is_written(text->text, text->length, "collect.interval"))))
 		core->idle.quiet.active_ms = (int64_t)uv_now(&core->loop);
 	pace_set(is_quiet(core), 0);

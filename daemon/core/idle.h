@@ -10,7 +10,7 @@ struct core;
 
 /* The sums over the local servers that show a client between two ticks. */
 struct server_signs {
-	uint64_t	ticks;		/* CPU time of all their processes */
+	int64_t		cpu_ns;		/* of all their processes */
 	uint64_t	hidden;		/* connections inside containers */
 	uint64_t	hash;		/* changes if a client can have come */
 };

@@ -138,6 +138,8 @@ wakes 'repeated reads' read_repeatedly
 wakes 'a routed request' ask_after_renewal
 wakes 'a waiting client' hold_request
 exec {client}>&-
+wakes 'a stopped server' kill -STOP "$server"
+kill -CONT "$server"
 
 # An explicit interval counts even if it equals the default.
 echo '  interval: 1s' >>"$work/drover.conf"
