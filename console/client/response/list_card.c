@@ -7,6 +7,8 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "list.h"
+#include "text/text.h"
+#include "text/usage.h"
 #include "text/value.h"
 #include "word.h"
 
@@ -127,8 +129,10 @@ print_memory(FILE *stream, const json_t *card)
 	else if (json_get_number(memory, "files") > 0)
 		ADD("its files have %s", BYTES(memory, "files"));
 	print_line(stream, "", line);
-	ADD("%s", json_get_text(json_object_get(card, "fit"), "text"));
-	print_line(stream, "Next load", line);
+	text_clean(line, sizeof(line), json_get_text(json_object_get(card,
+	    "fit"), "text"));
+	if (line[0] != '\0')
+		usage_continue(stream, fprintf(stream, "Next load "), line);
 }
 
 static void
