@@ -5,6 +5,9 @@
 set -eu
 bin=$(cd "$1" && pwd)
 tests=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# ctest sets these, but the documents also run scripts by hand.
+export DROVER_SOURCE=${DROVER_SOURCE:-${tests%/tests/process}}
+export DROVER_BUILD=${DROVER_BUILD:-${bin%/bin}}
 work=$(mktemp -d)
 started=
 # This variable marks every process that descends from the test.
