@@ -2,55 +2,55 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "man/config_tables.h"
 #include "man/mdoc.h"
 
-static void
-print_choices(const char *choices)
-{
-	size_t length;
+/* The page states this limit once, for all texts without another. */
+#define USUAL_TEXT_BYTES	"1000"
 
-	puts("One of");
-	for (;; choices += length + 1) {
-		length = strcspn(choices, "|");
-		printf(".Cm %.*s%s\n", (int)length, choices,
-		    choices[length] != '\0' ? " ," : " .");
-		if (choices[length] == '\0')
-			return;
-	}
+/* Start the next of a parameter's notes, which share a pair of parentheses. */
+static void
+begin_note(int *notes)
+{
+	fputs((*notes)++ == 0 ? " Pq " : "; ", stdout);
 }
 
+/* Print what a parameter accepts, unless its default or range shows that. */
 static void
-print_allowed(const char *type, const char *minimum, const char *maximum)
+print_allowed(const char *type, const char *minimum, const char *maximum,
+    int *notes)
 {
-	static const struct { const char *type, *words; int text; } types[] = {
-		{ "DURATION_MS", "Duration", 0 },
-		{ "BYTES", "Size", 0 },
-		{ "COUNT", "Integer", 0 },
-		{ "SHARE", "Fraction", 0 },
-		{ "FLAG", "Boolean", 0 },
-		{ "TEXT", "Text", 1 },
-		{ "SECRET", "Secret", 1 },
-		{ "COMMAND", "Secret", 1 },
-		{ "NAME", "Name", 1 },
-		{ "PATH", "Path", 1 },
-		{ "URL", "URL", 1 },
-		{ "ENDPOINT", "URL", 1 },
+	static const struct { const char *type, *word; } texts[] = {
+		{ "TEXT", NULL }, { "SECRET", "secret" },
+		{ "COMMAND", "secret" }, { "NAME", "name" },
+		{ "PATH", "path" }, { "URL", "URL" }, { "ENDPOINT", "URL" },
 	};
 	size_t i = 0;
 
-	if (strcmp(type, "WORD") == 0) {
-		print_choices(minimum);
-		return;
-	}
-	while (strcmp(types[i].type, type) != 0)
+	while (i < ARRAY_SIZE(texts) && strcmp(texts[i].type, type) != 0)
 		i++;
-	fputs(types[i].words, stdout);
-	if (types[i].text)
-		printf(", up to %s bytes", maximum);
-	else if (minimum[0] != '\0')
-		printf(", %s to %s", minimum, maximum);
-	puts(".");
+	if (i < ARRAY_SIZE(texts)) {
+		if (texts[i].word != NULL) {
+			begin_note(notes);
+			fputs(texts[i].word, stdout);
+		}
+		if (strcmp(maximum, USUAL_TEXT_BYTES) != 0) {
+			begin_note(notes);
+			printf("%s bytes", maximum);
+		}
+	} else if (strcmp(type, "WORD") == 0) {
+		begin_note(notes);
+		for (; *minimum != '\0'; minimum++)
+			if (*minimum == '|')
+				fputs(", ", stdout);
+			else
+				putchar(*minimum);
+	} else if (minimum[0] != '\0') {
+		begin_note(notes);
+		printf("%s%s to %s", strcmp(type, "SHARE") == 0 ?
+		    "fraction, " : "", minimum, maximum);
+	}
 }
 
 /* The lists of drover.conf(5).  Only the main list has section headings. */
@@ -70,20 +70,27 @@ print_parameter(enum config_list list, const char *path, const char *name,
     const char *type, const char *value, const char *minimum,
     const char *maximum, const char *change, const char *help)
 {
+	int notes = 0;
+
 	if (classify_path(path) != list)
 		return;
-	mdoc_item("Cm", list == LIST_MAIN ? name : path);
-	if (value == NULL)
-		fputs(" Pq required", stdout);
-	else if (value[0] != '\0')
-		printf(" Pq default: %s", value);
-	if (strcmp(change, "LIVE") != 0)
-		printf(" %s %s", value != NULL && value[0] == '\0' ? "Pq" : ";",
-		    strcmp(change, "RESTART") == 0 ? "restart" : "per node");
+	mdoc_item("Cm", list == LIST_MAIN ? name : strchr(path, '.') + 1);
+	if (value == NULL) {
+		begin_note(&notes);
+		fputs("required", stdout);
+	} else if (value[0] != '\0') {
+		fputs(" : Li", stdout);
+		mdoc_argument(value);
+	}
+	print_allowed(type, minimum, maximum, &notes);
+	/* The page states the usual case of each list. */
+	if (strcmp(change, list == LIST_MAIN ? "HERE" : "LIVE") != 0) {
+		begin_note(&notes);
+		fputs(strcmp(change, "RESTART") == 0 ? "restart" :
+		    list == LIST_MAIN ? "cluster-wide" : "per node", stdout);
+	}
 	putchar('\n');
 	mdoc_paragraph(help);
-	puts(".br");
-	print_allowed(type, minimum, maximum);
 }
 
 /* Start a section.  It ends the previous one, because sections are flat. */

@@ -1,13 +1,14 @@
 #include "man/fault_tables.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/util.h"
 #include "man/mdoc.h"
+#include "man/plan_tables.h"
 
-const char *
+static const char *
 fault_class_name(const char *constant)
 {
 #define FAULT(NAME, number, name, TYPE, SCOPE, SEVERITY, confirm_ms,	\
@@ -23,10 +24,7 @@ void
 table_fault_states(void)
 {
 	puts(".Bl -tag -width Ds");
-#define FAULT_STATE(NAME, number, word, live, help)			\
-	mdoc_item("Cm", word);						\
-	putchar('\n');							\
-	mdoc_paragraph(help);
+#define FAULT_STATE(NAME, number, word, live, help)	mdoc_entry(word, help);
 #include <drover/tables/fault_states.def>
 #undef FAULT_STATE
 	puts(".El");
@@ -36,63 +34,65 @@ void
 table_diagnoses(void)
 {
 	puts(".Bl -tag -width contention");
-#define DIAGNOSIS(NAME, word, help)					\
-	mdoc_item("Cm", word);						\
-	putchar('\n');							\
-	mdoc_paragraph(help);
+#define DIAGNOSIS(NAME, word, help)	mdoc_entry(word, help);
 #include "lib/detect/health/diagnoses.def"
 #undef DIAGNOSIS
 	puts(".El");
 }
 
-/* Print a nonzero duration in minutes if they are whole, else in seconds. */
 static void
-print_duration(const char *what, long long ms)
+print_remedies(const char *class)
 {
-	if (ms == 0)
-		return;
-	if (ms % 60000 == 0)
-		printf(", %s %lld min", what, ms / 60000);
-	else
-		printf(", %s %lld s", what, ms / 1000);
+	static const struct { const char *class, *strategy; } remedies[] = {
+#define REMEDY(CLASS, STRATEGY)	{ #CLASS, #STRATEGY },
+#define LATER_REMEDY	REMEDY
+#include <drover/tables/remedies.def>
+#undef REMEDY
+	};
+	size_t count = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(remedies); i++)
+		if (strcmp(fault_class_name(remedies[i].class), class) == 0)
+			printf("%s\n.Li %s", count++ == 0 ? ".br\nStrategies:" :
+			    " ,", strategy_name_of(remedies[i].strategy));
+	if (count > 0)
+		putchar('\n');
 }
 
 static void
-print_fault_class(const char *name, const char *severity, long long confirm_ms,
-    long long clear_ms, const char *page, const char *help)
+print_fault_class(const struct mdoc_row *class)
 {
-	mdoc_item("Li", name);
+	mdoc_item("Cm", class->name);
 	fputs(" Pq ", stdout);
-	for (; *severity != '\0'; severity++)
-		putchar(tolower((unsigned char)*severity));
-	print_duration("opens in", confirm_ms);
-	print_duration("clears in", clear_ms);
+	mdoc_lower(class->severity);
+	if (class->confirm_ms > 0)
+		printf(", opens %ds", class->confirm_ms / 1000);
+	if (class->clear_ms > 0)
+		printf(", clears %ds", class->clear_ms / 1000);
 	putchar('\n');
-	mdoc_sentence(help);
-	if (page[0] != '\0')
-		printf(".br\n.Xr %s 7\n", page);
+	mdoc_sentence(class->help);
+	print_remedies(class->name);
 }
 
 void
 table_fault_classes(void)
 {
-	puts(".Bl -tag -width Ds");
+	static const struct mdoc_row rows[] = {
 #define FAULT(NAME, number, name, TYPE, SCOPE, SEVERITY, confirm_ms,	\
     clear_ms, watch, page, help)					\
-	print_fault_class(name, #SEVERITY, confirm_ms, clear_ms, page, help);
+	{ page, name, #SEVERITY, help, confirm_ms, clear_ms },
 #include <drover/tables/faults.def>
 #undef FAULT
-	puts(".El");
+	};
+
+	mdoc_by_runbook(rows, ARRAY_SIZE(rows), print_fault_class);
 }
 
 void
 table_outcomes(void)
 {
 	puts(".Bl -tag -width Ds");
-#define OUTCOME(NAME, number, word, help)				\
-	mdoc_item("Cm", word);						\
-	putchar('\n');							\
-	mdoc_paragraph(help);
+#define OUTCOME(NAME, number, word, help)	mdoc_entry(word, help);
 #include <drover/tables/outcomes.def>
 #undef OUTCOME
 	puts(".El");

@@ -9,7 +9,4 @@ void	table_diagnoses(void);
 void	table_gpu_errors(void);
 void	table_outcomes(void);
 
-/* Return the class name for a constant: "backend.crash" for "BACKEND_CRASH". */
-const char *fault_class_name(const char *constant);
-
 #endif

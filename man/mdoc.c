@@ -1,6 +1,7 @@
 #include "man/mdoc.h"
 
 #include <ctype.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -87,4 +88,54 @@ mdoc_item(const char *macro, const char *name)
 {
 	printf(".It %s", macro);
 	mdoc_argument(name);
+}
+
+void
+mdoc_entry(const char *name, const char *help)
+{
+	mdoc_item("Cm", name);
+	putchar('\n');
+	mdoc_paragraph(help);
+}
+
+void
+mdoc_lower(const char *name)
+{
+	for (; *name != '\0'; name++)
+		putchar(tolower((unsigned char)*name));
+}
+
+static void
+print_runbook(const struct mdoc_row *rows, size_t count, const char *page,
+    void (*print)(const struct mdoc_row *))
+{
+	bool open = false;
+
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(rows[i].page, page) != 0)
+			continue;
+		if (!open && page[0] != '\0')
+			printf(".Pp\n.Xr %s 7\n", page);
+		if (!open)
+			puts(".Bl -tag -width 4n -offset 2n -compact");
+		open = true;
+		print(&rows[i]);
+	}
+	if (open)
+		puts(".El");
+}
+
+void
+mdoc_by_runbook(const struct mdoc_row *rows, size_t count,
+    void (*print)(const struct mdoc_row *))
+{
+	print_runbook(rows, count, "", print);
+	for (size_t i = 0; i < count; i++) {
+		size_t first = 0;
+
+		while (strcmp(rows[first].page, rows[i].page) != 0)
+			first++;
+		if (first == i && rows[i].page[0] != '\0')
+			print_runbook(rows, count, rows[i].page, print);
+	}
 }

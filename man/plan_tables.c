@@ -1,19 +1,32 @@
 #include "man/plan_tables.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "man/fault_tables.h"
+#include "lib/util.h"
 #include "man/mdoc.h"
+
+static const struct { const char *constant, *name; } strategies[] = {
+#define STRATEGY(NAME, number, name, ...)	{ #NAME, name },
+#include <drover/tables/strategies.def>
+#undef STRATEGY
+};
+
+const char *
+strategy_name_of(const char *constant)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(strategies); i++)
+		if (strcmp(strategies[i].constant, constant) == 0)
+			return strategies[i].name;
+	return constant;
+}
 
 void
 table_plan_states(void)
 {
 	puts(".Bl -tag -width Ds");
-#define PLAN_STATE(NAME, number, word, live, help)			\
-	mdoc_item("Cm", word);						\
-	putchar('\n');							\
-	mdoc_paragraph(help);
+#define PLAN_STATE(NAME, number, word, live, help)	mdoc_entry(word, help);
 #include <drover/tables/plan_states.def>
 #undef PLAN_STATE
 	puts(".El");
@@ -23,10 +36,7 @@ void
 table_step_states(void)
 {
 	puts(".Bl -tag -width Ds");
-#define STEP_STATE(NAME, number, word, open, help)			\
-	mdoc_item("Cm", word);						\
-	putchar('\n');							\
-	mdoc_paragraph(help);
+#define STEP_STATE(NAME, number, word, open, help)	mdoc_entry(word, help);
 #include <drover/tables/step_states.def>
 #undef STEP_STATE
 	puts(".El");
@@ -36,26 +46,45 @@ void
 table_guards(void)
 {
 	puts(".Bl -tag -width Ds");
-#define GUARD(NAME, number, id, name, help)				\
-	mdoc_item("Cm", id " " name);					\
-	putchar('\n');							\
-	mdoc_paragraph(help);
+#define GUARD(NAME, number, id, name, help)	mdoc_entry(id " " name, help);
 #include <drover/tables/guards.def>
 #undef GUARD
 	puts(".El");
 }
 
+static bool
+is_strategy(const char *name)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(strategies); i++)
+		if (strcmp(strategies[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/* The list of strategies describes the operations that have their names. */
 void
 table_operations(void)
 {
-	puts(".Bl -tag -width Ds");
+	static const struct { const char *name, *help; } rows[] = {
 #define OPERATION(NAME, number, name, BY, idempotence, DISRUPTIVE,	\
     timeout_ms, help)							\
-	mdoc_item("Cm", name);						\
-	putchar('\n');							\
-	mdoc_paragraph(help);
+	{ name, help },
 #include <drover/tables/operations.def>
 #undef OPERATION
+	};
+	const char *separator = "These operations carry out the strategy of "
+	    "the same name:";
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		if (!is_strategy(rows[i].name))
+			continue;
+		printf("%s\n.Cm %s", separator, rows[i].name);
+		separator = " ,";
+	}
+	puts(" .\nThe others are:\n.Bl -tag -width Ds");
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		if (!is_strategy(rows[i].name))
+			mdoc_entry(rows[i].name, rows[i].help);
 	puts(".El");
 }
 
@@ -64,9 +93,7 @@ table_knobs(void)
 {
 	puts(".Bl -tag -width Ds");
 #define KNOB(NAME, name, option, brief, variable, usual, values, WAY, help) \
-	mdoc_item("Cm", name);						\
-	putchar('\n');							\
-	mdoc_paragraph(help);						\
+	mdoc_entry(name, help);						\
 	if (sizeof(option) > 1)						\
 		printf(".Dl %s%s%s\n", option,				\
 		    sizeof(variable) > 1 ? ", or " : "", variable);	\
@@ -83,42 +110,10 @@ table_strategies(void)
 #define STRATEGY(NAME, number, name, risk, duration_ms, cost, undo, a, b, \
     help)								\
 	mdoc_item("Cm", name);						\
-	printf(", risk %d, initial success rate %d%%%s\n", risk, \
-	    (a) / 40, undo ? ", can be undone" : "");			\
+	printf(" Pq risk %d, %d%%%s\n", risk, (a) / 40,			\
+	    undo ? ", reversible" : "");				\
 	mdoc_paragraph(help);
 #include <drover/tables/strategies.def>
 #undef STRATEGY
-	puts(".El");
-}
-
-static const char *
-name_of_strategy(const char *constant)
-{
-#define STRATEGY(NAME, number, name, risk, duration_ms, cost, undo, a, b, \
-    help)								\
-	if (strcmp(constant, #NAME) == 0)				\
-		return name;
-#include <drover/tables/strategies.def>
-#undef STRATEGY
-	return constant;
-}
-
-/* Print each fault class with its strategies. */
-void
-table_remedies(void)
-{
-	const char *before = "";
-
-	puts(".Bl -tag -width Ds");
-#define REMEDY(CLASS, STRATEGY)						\
-	if (strcmp(before, #CLASS) != 0) {				\
-		mdoc_item("Cm", fault_class_name(#CLASS));		\
-		putchar('\n');						\
-	}								\
-	before = #CLASS;						\
-	printf(".Li %s\n", name_of_strategy(#STRATEGY));
-#define LATER_REMEDY	REMEDY
-#include <drover/tables/remedies.def>
-#undef REMEDY
 	puts(".El");
 }

@@ -8,6 +8,8 @@ void	table_guards(void);
 void	table_operations(void);
 void	table_knobs(void);
 void	table_strategies(void);
-void	table_remedies(void);
+
+/* Return the name for a constant: "limit.lower" for "LIMIT_LOWER". */
+const char *strategy_name_of(const char *constant);
 
 #endif

@@ -8,80 +8,22 @@
 #include "man/mdoc.h"
 #include "request.h"
 
-/* Command-line options, for the SYNOPSIS and the option list. */
-
-static void
-option_synopsis(char letter, const char *name, const char *value)
-{
-	if (letter != 0)
-		printf(".Op Fl %c", letter);
-	else
-		printf(".Op Fl -%s", name);
-	if (value[0] != '\0')
-		printf(" Ar %s", value);
-	putchar('\n');
-}
+/* Command-line options. */
 
 static void
 print_option(char letter, const char *name, const char *value, const char *help)
 {
 	fputs(".It", stdout);
-	if (letter != 0) {
-		printf(" Fl %c", letter);
-		if (value[0] != '\0')
-			printf(" Ar %s", value);
-	}
-	if (letter != 0 && name[0] != '\0')
-		fputs(" ,", stdout);
-	if (name[0] != '\0') {
+	if (letter != 0)
+		printf(" Fl %c%s", letter, name[0] != '\0' ? " ," : "");
+	if (name[0] != '\0')
 		printf(" Fl -%s", name);
-		if (value[0] != '\0')
-			printf(" Ar %s", value);
-	}
+	if (value[0] != '\0')
+		printf(" Ar %s", value);
 	putchar('\n');
 	mdoc_sentence(help);
 }
 
-#define OPTION(letter, name, value, complete, help)			\
-	option_synopsis(letter, name, value);
-
-static void
-synopsis_drover(void)
-{
-#include <drover/tables/options_drover.def>
-}
-
-static void
-synopsis_droverctl(void)
-{
-#include <drover/tables/options_droverctl.def>
-}
-
-static void
-synopsis_droverd(void)
-{
-#include <drover/tables/options_droverd.def>
-}
-
-static void
-synopsis_drover_detect(void)
-{
-#include <drover/tables/options_drover_detect.def>
-}
-
-static void
-synopsis_drovergraph(void)
-{
-#include <drover/tables/options_drovergraph.def>
-}
-
-static void
-synopsis_droverstat(void)
-{
-#include <drover/tables/options_droverstat.def>
-}
-
-#undef OPTION
 #define OPTION(letter, name, value, complete, help)			\
 	print_option(letter, name, value, help);
 
@@ -101,16 +43,42 @@ options_droverctl(void)
 	puts(".El");
 }
 
+static bool
+is_shared_option(enum verb_option option)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < VERBS; i++)
+		count += verb_takes(&verbs[i], option);
+	return count > 1;
+}
+
+/* List the options that only this verb takes, or for NULL the shared ones. */
+static void
+list_verb_options(const struct verb *verb)
+{
+	bool open = false;
+
+	for (enum verb_option i = 0; i < VERB_OPTIONS; i++) {
+		const struct verb_option_row *row = &verb_options[i];
+
+		if (verb == NULL ? !is_shared_option(i) :
+		    is_shared_option(i) || !verb_takes(verb, i))
+			continue;
+		if (!open)
+			printf(".Bl -tag -width Ds%s\n",
+			    verb != NULL ? " -compact" : "");
+		open = true;
+		print_option(row->letter, row->name, row->argument, row->help);
+	}
+	if (open)
+		puts(".El");
+}
+
 static void
 options_verbs(void)
 {
-	puts(".Bl -tag -width Ds");
-#define VERB_OPTION(NAME, letter, name, argument, complete, PLACE,	\
-    TYPE, member, help)							\
-	print_option(letter, name, argument, help);
-#include <drover/tables/verb_options.def>
-#undef VERB_OPTION
-	puts(".El");
+	list_verb_options(NULL);
 }
 
 static void
@@ -227,8 +195,8 @@ verb_options_of(const struct verb *verb)
 		if (is_action_option(i) && !verb_takes(verb, i))
 			common = false;
 	for (enum verb_option i = 0; i < VERB_OPTIONS; i++)
-		if (verb_takes(verb, i) &&
-		    (!common || !is_action_option(i) || verb_needs(verb, i)))
+		if (verb_takes(verb, i) && (verb_needs(verb, i) ||
+		    (is_shared_option(i) && !(common && is_action_option(i)))))
 			verb_option(verb, i);
 	if (common)
 		fputs(" Oo Ar common Oc", stdout);
@@ -264,6 +232,7 @@ print_verb(const struct verb *verb)
 	verb_options_of(verb);
 	putchar('\n');
 	mdoc_sentence(verb->help);
+	list_verb_options(verb);
 }
 
 static void
@@ -279,40 +248,23 @@ verbs_all(void)
 	}
 }
 
-static bool
-is_command(const char *name)
-{
-	static const char *const names[] = {
-#define COMMAND(NAME, name, arguments, words, help)	name,
-#include <drover/tables/commands.def>
-#undef COMMAND
-	};
-	size_t i;
-
-	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(names[i], name) == 0)
-			return true;
-	return false;
-}
-
 /* These conditions match console/ui/state/command_table.c. */
 static bool
 is_console_verb(const struct verb *verb)
 {
-	return !is_command(verb->name) && verb->id != VERB_CONFIG_GET &&
+	return verb->id != VERB_CONFIG_GET &&
 	    strncmp(verb->arguments, "file", 4) != 0 &&
 	    strcmp(verb->method, "ANY") != 0 &&
 	    strcmp(verb->method, "NONE") != 0;
 }
 
-/* Print only the names, because droverctl(8) describes the verbs. */
 static void
 verbs_console(void)
 {
-	const char *separator = ".Pp\nThe console accepts these verbs:";
+	const char *separator = "These verbs work only in droverctl:";
 
 	for (size_t i = 0; i < VERBS; i++) {
-		if (!is_console_verb(&verbs[i]))
+		if (is_console_verb(&verbs[i]) || verbs[i].id == VERB_HELP)
 			continue;
 		printf("%s\n.Cm %s", separator, verbs[i].name);
 		separator = " ,";
@@ -353,9 +305,7 @@ keys(void)
 {
 	puts(".Bl -tag -width Ds");
 #define KEY(NAME, keys, bar, screens, action, help, ...)		\
-	mdoc_item("Cm", keys);						\
-	putchar('\n');							\
-	mdoc_paragraph(help);
+	mdoc_entry(keys, help);
 #include <drover/tables/keys.def>
 	puts(".El");
 }
@@ -451,12 +401,6 @@ const struct fragment program_fragments[] = {
 	{ "processes", processes },
 	{ "screens", screens },
 	{ "synonyms", synonyms },
-	{ "synopsis-drover", synopsis_drover },
-	{ "synopsis-drover-detect", synopsis_drover_detect },
-	{ "synopsis-droverctl", synopsis_droverctl },
-	{ "synopsis-droverd", synopsis_droverd },
-	{ "synopsis-drovergraph", synopsis_drovergraph },
-	{ "synopsis-droverstat", synopsis_droverstat },
 	{ "theme", theme },
 	{ "verbs", verbs_all },
 	{ "verbs-console", verbs_console },

@@ -11,7 +11,6 @@
  *
  * A table that only one module uses is included from that module's directory.
  */
-#include <ctype.h>
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -23,6 +22,7 @@
 #include "config/backend_kind.h"
 #include "api/limits.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "man/acts.h"
 #include "man/config_tables.h"
 #include "man/fault_tables.h"
@@ -58,10 +58,20 @@ static void
 print_metric(const char *name, const char *unit, const char *semantics, int key,
     const char *help)
 {
+	const char *notes[] = {
+		strcmp(unit, "count") != 0 ? unit_words(unit) : NULL,
+		strcmp(semantics, "COUNTER") == 0 ? "counter" : NULL,
+		key ? "key" : NULL };
+	const char *separator = " Pq ";
+
 	mdoc_item("Cm", name);
-	printf(" Pq %s%s%s\n", unit_words(unit),
-	    strcmp(semantics, "COUNTER") == 0 ? ", counter" : "",
-	    key ? ", key" : "");
+	for (size_t i = 0; i < ARRAY_SIZE(notes); i++) {
+		if (notes[i] == NULL)
+			continue;
+		printf("%s%s", separator, notes[i]);
+		separator = ", ";
+	}
+	putchar('\n');
 	mdoc_paragraph(help);
 }
 
@@ -152,7 +162,6 @@ print_column(const char *table, const char *name, const char *type,
     const char *help)
 {
 	int dictionary = strcmp(type, "ENUM8") == 0;
-	const char *c;
 
 	if (is_metric(table, name))
 		return;
@@ -166,8 +175,7 @@ print_column(const char *table, const char *name, const char *type,
 		printf(" %s", strcmp(type, "F64") == 0 ? "real" : "integer");
 	if (strcmp(semantics, "STATE") != 0) {
 		fputs(" , ", stdout);
-		for (c = semantics; *c != '\0'; c++)
-			putchar(tolower((unsigned char)*c));
+		mdoc_lower(semantics);
 	}
 	if (strcmp(unit, "none") != 0)
 		printf(" , %s", unit_words(unit));
@@ -211,31 +219,28 @@ dictionaries(void)
 /* Events. */
 
 static void
-print_event(const char *kind, const char *severity, const char *page,
-    const char *help)
+print_event(const struct mdoc_row *event)
 {
-	const char *c;
-
-	mdoc_item("Cm", kind);
-	fputs(" Pq", stdout);
-	for (c = severity; *c != '\0'; c++)
-		printf("%s%c", c == severity ? " " : "",
-		    tolower((unsigned char)*c));
+	mdoc_item("Cm", event->name);
+	if (strcmp(event->severity, "INFO") != 0) {
+		fputs(" Pq ", stdout);
+		mdoc_lower(event->severity);
+	}
 	putchar('\n');
-	mdoc_paragraph(help);
-	if (page[0] != '\0')
-		printf(".br\nSee\n.Xr %s 7 .\n", page);
+	mdoc_paragraph(event->help);
 }
 
 static void
 events(void)
 {
-	puts(".Bl -tag -width Ds");
+	static const struct mdoc_row rows[] = {
 #define EVENT(NAME, kind, severity, page, help)				\
-	print_event(kind, #severity, page, help);
+	{ page, kind, #severity, help, 0, 0 },
 #include <drover/tables/events.def>
 #undef EVENT
-	puts(".El");
+	};
+
+	mdoc_by_runbook(rows, ARRAY_SIZE(rows), print_event);
 }
 
 /* The management API. */
@@ -246,7 +251,6 @@ print_resource(const char *method, const char *pattern, const char *role,
 	bool viewer = strcmp(role, "VIEWER") == 0;
 	bool leader = strcmp(scope, "LEADER") == 0;
 	bool member = strcmp(scope, "MEMBER") == 0;
-	const char *c;
 	size_t length;
 
 	printf(".It Cm %s Pa %s\n", method, pattern);
@@ -257,8 +261,7 @@ print_resource(const char *method, const char *pattern, const char *role,
 		puts("No authentication is required.");
 	else if (!viewer) {
 		fputs("Role: ", stdout);
-		for (c = role; *c != '\0'; c++)
-			putchar(tolower((unsigned char)*c));
+		mdoc_lower(role);
 		puts(".");
 	}
 	if (leader || member)
@@ -340,10 +343,7 @@ static void
 roles(void)
 {
 	puts(".Bl -tag -width Ds");
-#define ROLE(NAME, number, name, help)					\
-	mdoc_item("Cm", name);						\
-	putchar('\n');							\
-	mdoc_paragraph(help);
+#define ROLE(NAME, number, name, help)	mdoc_entry(name, help);
 #include <drover/tables/roles.def>
 #undef ROLE
 	puts(".El");
@@ -427,7 +427,6 @@ static const struct fragment fragments[] = {
 	{ "operations", table_operations },
 	{ "outcomes", table_outcomes },
 	{ "plan-states", table_plan_states },
-	{ "remedies", table_remedies },
 	{ "replies", replies },
 	{ "resources", resources },
 	{ "roles", roles },
