@@ -81,6 +81,18 @@ fault_kind_is_placement(int64_t number)
 }
 
 bool
+fault_kind_is_nodeless(int64_t number)
+{
+#define FAULT(...)
+#define FAULT_NODELESS(NAME)						\
+	if (number == FAULT_##NAME)					\
+		return true;
+#include <drover/tables/faults.def>
+#undef FAULT
+	return false;
+}
+
+bool
 fault_kind_is_routine(int64_t number)
 {
 	return fault_kind_is_placement(number) || number == FAULT_TUNE_TRIAL ||

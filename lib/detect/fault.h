@@ -47,6 +47,8 @@ int64_t	fault_class_level(int64_t number);
 bool	fault_kind_is_predicted(unsigned int number);
 /* Return true for a class that concerns model placement. */
 bool	fault_kind_is_placement(int64_t number);
+/* Return true for a class that has nothing to do with its fault's node. */
+bool	fault_kind_is_nodeless(int64_t number);
 /* Return true for a class that starts routine work instead of a repair. */
 bool	fault_kind_is_routine(int64_t number);
 /*

@@ -30,7 +30,6 @@ has_bar(int64_t class)
 	case FAULT_STATE_DIVERGED:
 	case FAULT_EMBEDDING_CHANGED:
 	case FAULT_EMBEDDING_REFUSED:
-	case FAULT_KEY_BUDGET:
 	case FAULT_MODEL_COPIES:
 	case FAULT_MODEL_DAMAGED:
 	case FAULT_MODEL_MISMATCH:
@@ -38,7 +37,8 @@ has_bar(int64_t class)
 	case FAULT_MODEL_UNAVAILABLE:
 		return false;
 	default:
-		return !fault_kind_is_routine(class);
+		return !fault_kind_is_routine(class) &&
+		    !fault_kind_is_nodeless(class);
 	}
 }
 

@@ -123,8 +123,8 @@ correlate_cause(const struct cluster_state *state,
 	const struct row_fault *root;
 	size_t i;
 
-	/* A key's budget has nothing to do with the fault's node. */
-	if (!fault_is_live(fault->state) || fault->class == FAULT_KEY_BUDGET)
+	if (!fault_is_live(fault->state) ||
+	    fault_kind_is_nodeless(fault->class))
 		return NULL;
 	root = find_absence(state, fault, FAULT_NODE_DOWN);
 	if (root == NULL)

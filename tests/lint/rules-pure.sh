@@ -11,7 +11,7 @@ allowed="$allowed|str(r?chr|cmp|cpy|cspn|len|ncmp|nlen|sep|spn)|__.*"
 allowed="$allowed|SHA256_(Init|Update|Final)"
 # These functions belong to the detect module, which is also pure.
 allowed="$allowed|fault_kind_(by_name|find)"
-allowed="$allowed|fault_kind_is_(boot|predicted|placement|routine)"
+allowed="$allowed|fault_kind_is_(boot|nodeless|predicted|placement|routine)"
 allowed="$allowed|outcome_(word|when_due|when_reached)"
 allowed="$allowed|accuracy_(settle|silent|unforeseen)"
 # These functions only convert between values and text.

@@ -260,7 +260,7 @@ reconcile_is_listed(int64_t class)
 	return class == FAULT_MODEL_UNAVAILABLE ||
 	    class == FAULT_MODEL_MISMATCH || class == FAULT_NODE_IDLE ||
 	    class == FAULT_EMBEDDING_REFUSED ||
-	    class == FAULT_EMBEDDING_CHANGED || class == FAULT_KEY_BUDGET ||
+	    class == FAULT_EMBEDDING_CHANGED || fault_kind_is_nodeless(class) ||
 	    fault_kind_is_placement(class);
 }
 
@@ -298,6 +298,7 @@ reconcile_get_severity(const struct reconciler *watch,
 	 */
 	if (watch->calls.room_milli != NULL &&
 	    !fault_kind_is_boot(standing->class) &&
+	    !fault_kind_is_nodeless(standing->class) &&
 	    standing->class != FAULT_BACKEND_EMPTY &&
 	    standing->class != FAULT_BACKEND_EXPOSED &&
 	    standing->class != FAULT_CLIENTS_REFUSED &&
@@ -306,7 +307,6 @@ reconcile_get_severity(const struct reconciler *watch,
 	    standing->class != FAULT_BACKEND_UNUSUAL &&
 	    standing->class != FAULT_EMBEDDING_CHANGED &&
 	    standing->class != FAULT_EMBEDDING_REFUSED &&
-	    standing->class != FAULT_KEY_BUDGET &&
 	    standing->class != FAULT_MODEL_FAILING &&
 	    standing->class != FAULT_MODEL_MISMATCH &&
 	    standing->class != FAULT_MODEL_UNAVAILABLE &&

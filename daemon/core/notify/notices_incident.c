@@ -233,7 +233,7 @@ is_covered_by(struct notices *notices, const struct notices_now *now,
 
 	if (cover == NULL || cover->end_ms != 0 || told == NULL ||
 	    told->covered || fault_kind_is_boot(cover->class) ||
-	    cover->class == FAULT_KEY_BUDGET)
+	    fault_kind_is_nodeless(cover->class))
 		return false;
 	/* A cause has a remedy of its own, which its effect does not name. */
 	if (other->cause == fault->id || adds_failures(now, fault, cover))

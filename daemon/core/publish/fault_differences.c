@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "detect/fault.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "replica/model_name.h"
@@ -34,9 +35,6 @@ rate_difference(const struct drover_difference_row *row,
 	char model[MODEL_BRIEF_BYTES];
 	bool has_model;
 
-	/* A key's budget has nothing to do with the fault's node. */
-	if (strcmp(fault->class, "key.budget") == 0)
-		return 0;
 	if (strcmp(row->node, fault->node) != 0 &&
 	    !is_on_node(row->target, fault->node))
 		return 0;
@@ -67,8 +65,11 @@ fault_differences_fill(struct drover_fault_row *fault,
 	const struct drover_difference_row *row, *best[SHOWN_MAX + 1] = { 0 };
 	int64_t ratings[SHOWN_MAX + 1] = { 0 }, rating;
 	char text[DIFFERENCE_TEXT_BYTES], *list = fault->differences;
+	const struct fault_kind *kind = fault_kind_by_name(fault->class);
 	size_t at;
 
+	if (kind != NULL && fault_kind_is_nodeless(kind->number))
+		return;
 	TABLE_IMAGE_EACH(row, differences) {
 		rating = rate_difference(row, fault);
 		for (at = SHOWN_MAX; rating > 0 && at > 0 &&
