@@ -1,7 +1,9 @@
 /*
  * What drover-spread shares with the core and the router.  RUNTIME/spread.NAME
  * holds one line with the reason why a group or an RPC server is not serving.
- * While that is a worker's failure, the status NAME+lost is "NODE:REASON".
+ * The status NAME+lost says whose failure that is: "NODE:REASON" for a worker,
+ * or SPREAD_HEAD_FAILED.  It is unset while the group starts or serves.
+ * NAME+awaited names a worker that has not replied to llama-server's last data.
  * On a worker, RUNTIME/rpc.sock provides connections to the RPC server.
  */
 #ifndef DROVER_EFFECTOR_SPREAD_STATUS_H
@@ -14,6 +16,8 @@
 /* The RPC server's name in files.  It cannot clash with a backend's name. */
 #define SPREAD_WORKER		"+rpc"
 #define SPREAD_LOST		"+lost"
+#define SPREAD_AWAITED		"+awaited"
+#define SPREAD_HEAD_FAILED	":head"	/* a reason without a node */
 #define SPREAD_SOCKET		"rpc.sock"
 #define SPREAD_STARTING		"the RPC server is starting"
 #define SPREAD_RESTARTING	"the RPC server is restarting"

@@ -106,8 +106,15 @@ find_subject(const struct core_services *core,
 		.device = finding->place.device,
 		.row = find_router_row(core, finding) };
 	const struct backend_status *status = core->backends->statuses;
+	const struct faults_object *looked = finding->class !=
+	    FAULT_BACKEND_CRASH ? NULL : faults_find_object(core->faults,
+	    finding->place.object, "");
 	char object[TARGET_BYTES], target[TARGET_BYTES];
 
+	if (looked != NULL && looked->crash.is_named) {
+		subject.worker = looked->crash.worker;
+		subject.text = finding->text;
+	}
 	COPY(object, finding->place.object);
 	if (subject.row != NULL)
 		target_of_backend(object, subject.row->node,
@@ -296,8 +303,9 @@ static bool
 can_examine(const struct diagnosis_job *job,
     const struct finding_subject *subject)
 {
+	/* The checks would find only that a group's head has been stopped. */
 	return (job->traits & (CHECKS | CHANGES)) != 0 &&
-	    subject->status != NULL &&
+	    subject->status != NULL && subject->worker == NULL &&
 	    (subject->row == NULL || !observe_is_refusal(subject->row));
 }
 

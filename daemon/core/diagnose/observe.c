@@ -1,11 +1,16 @@
 /* Derives causes from the core's own measurements. */
 #include "core/diagnose/observe.h"
 
+#include <limits.h>
+
 #include "core/diagnose/offload.h"
 #include "core/publish/row_text.h"
 #include "core/reach/reach.h"
+#include "core/servers/groups.h"
 #include "detect/health/gpu_clock.h"
+#include "effector/spread_status.h"
 #include "lib/str.h"
+#include "replica/worker_row.h"
 
 void
 observe_nothing(const struct finding_subject *subject, struct diagnosis *found)
@@ -80,6 +85,48 @@ observe_key(const struct finding_subject *subject, struct diagnosis *found)
 	COPY(found->summary, "drover lacks a valid API key or password for it");
 	COPY(found->advice, "set or correct the backend's key_file in "
 	    "drover.conf");
+}
+
+void
+observe_lost_worker(const struct finding_subject *subject,
+    struct diagnosis *found)
+{
+	if (subject->worker == NULL || subject->status == NULL)
+		return;
+	found->cause = DIAGNOSIS_WORKER;
+	found->weight = CLUE_CERTAIN;
+	found->restart_is_useless = groups_lack_node(subject->core,
+	    subject->status->name);
+	COPY(found->explanation, subject->text);
+	if (found->restart_is_useless)
+		COPY(found->advice, "the nodes of all its workers must be up "
+		    "before it can start");
+	else
+		str_fmt(found->advice, sizeof(found->advice), "see droverctl "
+		    "logs %s/" GROUP_WORKER, subject->worker);
+}
+
+/* Some RPC requests have no reply, so this explains only a proven hang. */
+void
+observe_silent_worker(const struct finding_subject *subject,
+    struct diagnosis *found)
+{
+	char name[NAME_MAX], worker[SPREAD_STATUS_BYTES];
+
+	if (subject->status == NULL)
+		return;
+	str_setf(name, sizeof(name), "%s" SPREAD_AWAITED,
+	    subject->status->name);
+	if (!spread_status_read(subject->core->options->runtime_directory, name,
+	    worker))
+		return;
+	found->cause = DIAGNOSIS_WORKER;
+	found->weight = CLUE_LIKELY;
+	str_fmt(found->explanation, sizeof(found->explanation),
+	    "its last request went to the worker %s, which has not replied",
+	    worker);
+	str_fmt(found->advice, sizeof(found->advice), "restart the group, and "
+	    "see droverctl logs %s/" GROUP_WORKER, worker);
 }
 
 void

@@ -19,6 +19,8 @@ struct finding_subject {
 	const struct backend_status	*status;
 	/* The facts if the finding is the router's, or NULL. */
 	const struct finding_row	*row;
+	/* If a group's worker has caused the finding, its name and the text. */
+	const char			*worker, *text;
 };
 
 /* Fill in a zeroed diagnosis, or leave it unchanged if no cause is known. */
@@ -27,7 +29,8 @@ typedef void	observe_source(const struct finding_subject *subject,
 
 /* observe.c */
 observe_source	observe_nothing, observe_offload, observe_gpu_clock,
-		    observe_missing_gpu, observe_key, observe_lockout;
+		    observe_missing_gpu, observe_key, observe_lockout,
+		    observe_lost_worker, observe_silent_worker;
 
 observe_source	observe_timings;
 

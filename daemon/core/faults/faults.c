@@ -223,6 +223,8 @@ faults_prove_hang(const struct faults *faults, const char *backend,
 		return true;
 	if (judge == NULL)
 		str_fmt(reason, size, "%s has not been checked yet", backend);
+	else if (judge->verdict.kind == HANG_NONE && looked->is_unknown)
+		str_fmt(reason, size, "the state of %s is unknown", backend);
 	else if (judge->verdict.kind == HANG_NONE)
 		str_fmt(reason, size, "%s accepts connections and is not hung",
 		    backend);

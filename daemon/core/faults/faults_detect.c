@@ -455,6 +455,7 @@ step_backend(struct faults *faults, const struct faults_input *seen,
 	/* The server may have started since it last refused a connection. */
 	looked->down = status->state == DROVER_BACKEND_STATE_DOWN &&
 	    !(status->refuses && status->listens);
+	looked->is_unknown = status->state == DROVER_BACKEND_STATE_UNKNOWN;
 	looked->wants_canary = detect_wants_canary(looked->detect, &row);
 }
 

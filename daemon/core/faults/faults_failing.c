@@ -238,8 +238,9 @@ faults_blame_worker(struct faults *faults, const char *backend,
 	faults->findings.revision += standing->is_distinct != is_distinct;
 	standing->is_distinct = is_distinct;
 	/* A server that has returned but still fails has another problem. */
-	if (blame->worker[0] == '\0' ||
-	    (recovery_has_begun(faults, standing) && !standing->recovering))
+	blame->is_named = blame->worker[0] != '\0' &&
+	    (!recovery_has_begun(faults, standing) || standing->recovering);
+	if (!blame->is_named)
 		return;
 	str_fmt(text, sizeof(text), "%s for %s: %s",
 	    worker[0] != '\0' ? "waits" : "waited", blame->worker,

@@ -18,6 +18,7 @@ struct worker_blame {
 	char	worker[64], reason[96];
 	char	previous[64];	/* the worker of the finding before */
 	bool	is_active;
+	bool	is_named;	/* in the text of the finding */
 };
 
 /* A monitored object: the node, a device, a backend or a model. */
@@ -29,6 +30,7 @@ struct faults_object {
 	bool		 wants_canary;
 	bool		 down;		/* backend was down in the last
 					   sample */
+	bool		 is_unknown;	/* its state was not known then */
 	int		 server;	/* the backend's last known pid, or 0 */
 	/* The model of a backend that was last found hung or garbled, or "". */
 	char		 suspect[96];

@@ -37,6 +37,17 @@ lacks_node(const struct core_services *core, const char *workers, bool is_down)
 	return false;
 }
 
+bool
+groups_lack_node(const struct core_services *core, const char *backend)
+{
+	const struct config_backend_entry *entry = core->config->backends;
+
+	for (size_t i = 0; i < core->config->backend_count; i++, entry++)
+		if (strcmp(entry->name, backend) == 0)
+			return lacks_node(core, entry->spread, true);
+	return false;
+}
+
 void
 groups_excuse_backends(const struct core_services *core)
 {
@@ -63,11 +74,13 @@ groups_explain_crashes(const struct core_services *core)
 		char name[NAME_MAX], failure[SPREAD_STATUS_BYTES] = "";
 		char *reason = failure;
 
-		if (entry->spread[0] == '\0')
-			continue;
 		str_setf(name, sizeof(name), "%s" SPREAD_LOST, entry->name);
-		(void)spread_status_read(core->options->runtime_directory, name,
-		    failure);
+		/* A reload may have removed the workers during a fault. */
+		if (entry->spread[0] == '\0')
+			str_set(failure, sizeof(failure), SPREAD_HEAD_FAILED);
+		else
+			(void)spread_status_read(
+			    core->options->runtime_directory, name, failure);
 		(void)strsep(&reason, ":");
 		faults_blame_worker(core->faults, entry->name, failure,
 		    reason != NULL ? reason : "");

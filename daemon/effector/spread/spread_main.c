@@ -96,12 +96,12 @@ pause_after(struct keeper *keeper, int64_t begun_ms, int64_t shortest_ms,
 }
 
 static void
-set_failure(const struct keeper *keeper, const char *failure)
+set_detail(const struct keeper *keeper, const char *suffix, const char *text)
 {
 	char name[NAME_MAX];
 
-	str_setf(name, sizeof(name), "%s" SPREAD_LOST, keeper->name);
-	(void)spread_status_write(keeper->runtime, name, failure);
+	str_setf(name, sizeof(name), "%s%s", keeper->name, suffix);
+	(void)spread_status_write(keeper->runtime, name, text);
 }
 
 static void
@@ -111,7 +111,8 @@ set_status(struct keeper *keeper, const char *prefix, const char *text)
 
 	/* A failure without a member is the head's own. */
 	if (prefix[0] == '\0')
-		set_failure(keeper, text[0] != '\0' ? ":head" : "");
+		set_detail(keeper, SPREAD_LOST,
+		    text[0] != '\0' ? SPREAD_HEAD_FAILED : "");
 	str_fmt(status, sizeof(status), "%s%s", prefix, text);
 	if (text[0] != '\0' && strcmp(status, keeper->status) != 0)
 		log_warnx("%s%s", prefix, text);
@@ -259,8 +260,10 @@ run_group(struct keeper *keeper, const struct config_backend_entry *backend,
 		 */
 		ended = server > 0 && waitpid(server, NULL, WNOHANG) == server;
 		if (!receive_report(reports, &report) ||
-		    report.what != TUNNEL_READY ||
-		    server != 0 || keeper->ends)
+		    report.what != TUNNEL_READY)
+			continue;
+		set_detail(keeper, SPREAD_AWAITED, report.failure);
+		if (server != 0 || keeper->ends)
 			continue;
 		set_status(keeper, "", "");
 		log_info("connected to all members: %s", backend->spread);
@@ -269,9 +272,11 @@ run_group(struct keeper *keeper, const struct config_backend_entry *backend,
 		    SPAWN_INHERIT);
 		ended = server == -1;
 	}
+	set_detail(keeper, SPREAD_AWAITED, "");
 	/* Stopping the server can interrupt the connection to any member. */
-	if (report.what == TUNNEL_LOST && !keeper->ends)
-		set_failure(keeper, report.failure);
+	if (!keeper->ends)
+		set_detail(keeper, SPREAD_LOST, report.what == TUNNEL_LOST ?
+		    report.failure : SPREAD_HEAD_FAILED);
 	if (report.what != TUNNEL_READY)
 		set_status(keeper, report.what == TUNNEL_LOST ? "waits for " :
 		    "", report.text);

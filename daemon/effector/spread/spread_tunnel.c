@@ -40,6 +40,8 @@
  * so the limit must allow for that.
  */
 #define UNUSED_MS	30000
+/* Time after which a member's silence is reported, in case of a hang. */
+#define AWAITED_MS	5000
 #define ROWS_MAX	65536
 
 struct path;
@@ -71,6 +73,8 @@ struct path {
 	bool			 knocks;
 	/* When the connection to the member was started. */
 	uint64_t		 requested_ms;
+	/* Why the last attempt to connect has failed, or "". */
+	char			 error[SPREAD_STATUS_BYTES];
 	/* When llama-server's connection closed, or 0. */
 	uint64_t		 left_ms;
 	char			 response[2048];
@@ -89,6 +93,9 @@ struct tunnel {
 	size_t			 count;
 	int			 report;
 	bool			 ready;
+	/* The member that got llama-server's last data and has not replied. */
+	const struct path	*awaited, *reported;
+	uint64_t		 awaited_ms;
 };
 
 static void	dial(struct path *member);
@@ -124,6 +131,19 @@ lose(const struct path *member, const char *why)
 	    strcmp(why, SPREAD_STARTING) != 0)
 		str_clip(report.failure, sizeof(report.failure), failure);
 	report_end(member->tunnel, &report, member->node.name, why);
+}
+
+/*
+ * A running group keeps trying for as long as it would wait for a silent host.
+ * By then droverd is back, or the node's own fault explains the outage.
+ */
+static void
+fail_dial(struct path *member, const char *why)
+{
+	if (!member->tunnel->ready)
+		lose(member, why);
+	str_clip(member->error, sizeof(member->error), why);
+	(void)stream_watch(&member->far->stream, 0);
 }
 
 static struct path *
@@ -207,6 +227,8 @@ on_near_came(struct stream *stream, const char *bytes, size_t count)
 	struct path *member = member_of(stream);
 
 	member->sent += count;
+	member->tunnel->awaited = member;
+	member->tunnel->awaited_ms = uv_now(&member->tunnel->loop);
 	pass(member->near, member->far, bytes, count);
 }
 
@@ -359,6 +381,8 @@ on_far_came(struct stream *stream, const char *bytes, size_t count)
 
 	if (member->open && member->near != NULL) {
 		member->received += count;
+		if (member->tunnel->awaited == member)
+			member->tunnel->awaited = NULL;
 		pass(member->far, member->near, bytes, count);
 		return;
 	}
@@ -414,8 +438,10 @@ on_far_ended(struct stream *stream)
 {
 	struct path *member = member_of(stream);
 
-	if (!member->open)
-		lose(member, INTERRUPTED);
+	if (!member->open) {
+		fail_dial(member, INTERRUPTED);
+		return;
+	}
 	member->open = false;
 	member->resumes = true;
 	member->requested_ms = uv_now(&member->tunnel->loop);
@@ -432,10 +458,11 @@ on_far_failed(struct stream *stream, const char *why)
 {
 	struct path *member = member_of(stream);
 
-	if (!member->open)
-		lose(member, why);
 	member->blocked = false;
-	on_far_ended(stream);
+	if (member->open)
+		on_far_ended(stream);
+	else
+		fail_dial(member, why);
 }
 
 static const struct stream_events far_events = {
@@ -462,7 +489,7 @@ on_connected(uv_connect_t *connect, int status)
 	if (error == 0)
 		error = stream_watch(far, STREAM_READ_BYTES);
 	if (error != 0)
-		lose(member, uv_strerror(error));
+		fail_dial(member, uv_strerror(error));
 }
 
 static void
@@ -475,14 +502,16 @@ dial(struct path *member)
 		lose(member, "it has no router.peers");
 	member->open = member->blocked = false;
 	member->answer_bytes = 0;
-	member->requested_ms = uv_now(&member->tunnel->loop);
+	if (member->error[0] == '\0')
+		member->requested_ms = uv_now(&member->tunnel->loop);
+	member->error[0] = '\0';
 	member->far = end_new(member, &far_events);
 	member->connect.data = member;
 	(void)uv_tcp_nodelay(&member->far->stream.uv.tcp, 1);
 	error = uv_tcp_connect(&member->connect, &member->far->stream.uv.tcp,
 	    (struct sockaddr *)&address, on_connected);
 	if (error != 0)
-		lose(member, uv_strerror(error));
+		fail_dial(member, uv_strerror(error));
 }
 
 static void
@@ -539,16 +568,36 @@ is_backend_up(const struct tunnel *tunnel)
 	return up;
 }
 
+/* llama-server waits for one member at a time, so a hang shows which. */
+static void
+report_awaited(struct tunnel *tunnel, uint64_t now_ms)
+{
+	struct tunnel_report report = { .what = TUNNEL_READY };
+	const struct path *member = now_ms - tunnel->awaited_ms >= AWAITED_MS ?
+	    tunnel->awaited : NULL;
+
+	if (member == tunnel->reported)
+		return;
+	tunnel->reported = member;
+	if (member != NULL)
+		str_clip(report.failure, sizeof(report.failure),
+		    member->node.name);
+	(void)send(tunnel->report, &report, sizeof(report), MSG_NOSIGNAL);
+}
+
 static void
 on_poll(uv_timer_t *timer)
 {
-	const struct tunnel *tunnel = timer->data;
-	const struct path *member = tunnel->members;
+	struct tunnel *tunnel = timer->data;
+	struct path *member = tunnel->members;
 	uint64_t now_ms = uv_now(&tunnel->loop);
 
 	for (; member < tunnel->members + tunnel->count; member++) {
 		if (!member->open && now_ms - member->requested_ms > CONNECT_MS)
-			lose(member, "the connection timed out");
+			lose(member, member->error[0] != '\0' ? member->error :
+			    "the connection timed out");
+		if (member->error[0] != '\0')
+			redial(member);
 		if (liveness_is_dead(get_socket(member->far), DEAD_MS))
 			lose(member, "its host does not respond");
 		if (member->near == NULL && member->left_ms != 0 &&
@@ -558,6 +607,7 @@ on_poll(uv_timer_t *timer)
 			    "llama-server does not use it: another build of "
 			    "llama.cpp, or no layers (-ngl)");
 	}
+	report_awaited(tunnel, now_ms);
 }
 
 static void

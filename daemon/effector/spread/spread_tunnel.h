@@ -14,14 +14,17 @@
 /* A report from the tunnel process, sent as one datagram. */
 struct tunnel_report {
 	enum {
-		/* All members are connected; "text" is the value for --rpc. */
+		/*
+		 * All members are connected.  In the first such report, "text"
+		 * is the value for --rpc.
+		 */
 		TUNNEL_READY,
 		/* A member was lost, so the tunnel exits; see "text". */
 		TUNNEL_LOST,
 		TUNNEL_UNUSED /* like TUNNEL_LOST, but retrying will not help */
 	}	what;
 	char	text[320];
-	/* The status SPREAD_LOST, or "" if no member has failed. */
+	/* The status SPREAD_LOST, or SPREAD_AWAITED with TUNNEL_READY. */
 	char	failure[SPREAD_STATUS_BYTES];
 };
 

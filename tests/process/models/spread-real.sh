@@ -126,7 +126,7 @@ end_loss() {
 	await_within 120 'the group to respond again' generate 11435 4
 	await_within 120 'the faults to end' is_quiet
 	is_named "$named" || fail "the fault has lost its cause: $(ctl n1 faults)"
-	jq -r '"\(.what): \(.title)"' "$work/alerts"
+	jq -r '"\(.what): \(.title): \(.text)"' "$work/alerts"
 	jq -se 'map(select(.what == "open")) | length == 1' "$work/alerts" \
 	    >/dev/null || fail 'the loss has not caused exactly one alert'
 }
@@ -144,6 +144,7 @@ repair() {
 begin_loss
 kill -STOP "$(rpc_server_of n2)"
 await_alert 'wait.* for n2: the RPC server is stopped' n2
+await 'the cause' has n1 faults '.faults | any(.diagnosis == "worker")'
 worker n2 '.state == "silent"' || fail 'the frozen worker is shown as healthy'
 repair
 end_loss
@@ -155,13 +156,13 @@ has n1 faults '.faults | all(.class != "backend.crash" or .flaps == 0)' ||
     fail "the second loss continues the first: $(ctl n1 faults)"
 end_loss
 
-# The server's computation blocks for an hour, as in a deadlock.  Only the head
-# can be named, but its restart repairs the worker.
+# The server's computation blocks for an hour, as in a deadlock.  The fault is
+# the head's, whose restart repairs the worker.
 stream=true begin_loss
 await 'the response to begin' grep -q '^data:' "$work/doomed.log"
 truncate -s 3600000 "$work/n2.pace"
 await 'the hang to be found' is_named '^backend.stuck n1/big'
-await_alert '^backend.stuck n1/big' n1/big
+await_alert '^backend.stuck n1/big' 'the worker n2, which has not replied'
 rm "$work/n2.pace"
 repair
 end_loss
@@ -172,4 +173,15 @@ await_alert '^node.down n3' n3
 await 'the group to stop' has n1 backends \
     '.backends | any(.message | startswith("waits for n3"))'
 restore_link n3
+end_loss
+
+# Without its processes, a host refuses connections at once.
+begin_loss
+await 'the processes of n2 to exit' kill_processes "$(<"$work/n2/place")"
+await_alert '^node.down n2' n2
+await 'the group to stop' has n1 backends \
+    '.backends | any(.message == "waits for n2: connection refused")'
+has n1 faults '.faults | all(.class != "backend.crash" or .ended > 0)' ||
+    fail "the group has a fault of its own: $(ctl n1 faults)"
+run_node n2
 end_loss

@@ -85,6 +85,8 @@ drover_unit_test(core-planner_inputs SOURCES planner_inputs_test.c
 	LIBS drover-core-parts)
 drover_unit_test(core-faults SOURCES faults_test.c
 	LIBS drover-core-parts rules-generate)
+drover_unit_test(core-workers SOURCES workers_test.c
+	LIBS drover-core-parts rules-generate)
 drover_unit_test(core-foresight SOURCES foresight_test.c
 	LIBS drover-core-parts detect-virtual)
 drover_unit_test(core-reconcile SOURCES reconcile_test.c

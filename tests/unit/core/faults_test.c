@@ -3,146 +3,7 @@
  * detectors produce findings, which are reported to a reconciler and turned
  * into entries that the real rules apply.
  */
-#include <math.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <drover/rows.h>
-
-#include "core/faults/faults_parts.h"
-#include "core/faults/reconcile.h"
-#include "core/replicas/record.h"
-#include "tests/unit/detect/predictor.h"
-#include "rules/fault.h"
-#include "rules/typed.h"
-#include "tests/unit/rules/generate.h"
-#include "tests/unit/rules/level.h"
-#include "tests/unit/suite.h"
-
-#define SECOND_MS	1000
-
-static struct faults *faults;
-static struct reconciler *watch;
-static struct cluster_state *state;
-static struct changes changes;
-static struct sample sample;
-static struct sample_device disk;
-static struct backend_status backend;
-static int64_t now_ms, cluster_ms;
-static unsigned int entries, requests;
-static const char *worker = "";
-
-static void
-begin(void)
-{
-	size_t i;
-
-	faults = faults_new("n1");
-	watch = reconcile_new("n1", NULL);
-	state = state_of_level(FEATURE_NEWEST);
-	CU_ASSERT_TRUE_FATAL(faults != NULL && watch != NULL &&
-	    state != NULL);
-	memset(&sample, 0, sizeof(sample));
-	memset(&disk, 0, sizeof(disk));
-	memset(&backend, 0, sizeof(backend));
-	for (i = 0; i < NODE_METRICS; i++)
-		sample.node[i] = NAN;
-	for (i = 0; i < DEVICE_METRICS; i++)
-		disk.value[i] = NAN;
-	for (i = 0; i < BACKEND_METRICS; i++)
-		backend.value[i] = NAN;
-	strcpy(disk.name, "filesystem/state");
-	disk.kind = DROVER_DEVICE_KIND_FILESYSTEM;
-	disk.value[DEVICE_METRIC_used_share] = 40;
-	sample.devices = &disk;
-	sample.device_count = 1;
-	strcpy(backend.name, "b");
-	backend.state = DROVER_BACKEND_STATE_UP;
-	now_ms = 100000;
-	cluster_ms = 5000;
-	entries = 0;
-}
-
-static void
-end(void)
-{
-	faults_free(faults);
-	reconcile_free(watch);
-	state_drop(state);
-}
-
-/* Apply an entry with the real rules, as if it came from the log. */
-static void
-apply(struct entry *entry)
-{
-	static struct made made;
-	static char request[32];
-
-	entries++;
-	snprintf(request, sizeof(request), "f%u", ++requests);
-	entry->request = request;
-	entry->caller = (struct entry_caller){ .name = "drover/n1",
-		.origin = "", .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
-	entry->cluster_ms = cluster_ms;
-	entry->wall_ms = 1700000000000 + cluster_ms;
-	entry->version = ENTRY_VERSION;
-	make_entry(entry, &made);
-	CU_ASSERT_EQUAL_FATAL(rules_apply(state,
-	    state_meta(state)->applied_index + 1, 1, &made.entry, &changes),
-	    0);
-	CU_ASSERT_EQUAL(changes.result.reply, REPLY_OK);
-	reconcile_record_result(watch, &changes.result);
-	CU_ASSERT_EQUAL_FATAL(rules_commit(state, &changes), 0);
-}
-
-static bool	head_has_failed;
-
-/* Take the next sample one second later, and apply the entry due, if any. */
-static void
-look(const struct faults_input *seen)
-{
-	struct entry entry;
-	const char *report;
-
-	now_ms += SECOND_MS;
-	cluster_ms += SECOND_MS;
-	sample.boottime_ns = now_ms * 1000000;
-	faults_sample(faults, &sample, seen);
-	faults_blame_worker(faults, "b", worker,
-	    worker[0] != '\0' || head_has_failed ? "killed" : "");
-	report = faults_build_report(faults);
-	/* A full report for a new member must not disturb the regular one. */
-	(void)faults_build_full_report(faults);
-	if (report != NULL)
-		CU_ASSERT_EQUAL(reconcile_store_report(watch, "n1", report,
-		    strlen(report), now_ms), 0);
-	if (reconcile_build_entry(watch, state, cluster_ms, now_ms, &entry))
-		apply(&entry);
-}
-
-/* Repeat the current sample for the given number of seconds. */
-static void
-run(int seconds)
-{
-	struct faults_input seen = { NULL, 0, &backend, 1, false };
-
-	for (; seconds > 0; seconds--)
-		look(&seen);
-}
-
-static const struct row_fault *
-only(void)
-{
-	CU_ASSERT_EQUAL_FATAL(state_count(state, ROW_TABLE_FAULT), 1);
-	return state_at(state, ROW_TABLE_FAULT, 0);
-}
-
-static const struct finding_standing *
-reported(void)
-{
-	return reconcile_get_finding(watch, only());
-}
+#include "tests/unit/core/faults_fixture.h"
 
 static void
 healthy_node_proposes_no_entry(void)
@@ -189,55 +50,6 @@ evidence_refreshed_at_limited_rate(void)
 	run(600);
 	CU_ASSERT_TRUE(entries >= 9 && entries <= 10);
 	CU_ASSERT_TRUE(cluster_ms - only()->last_ms <= RECONCILE_REFRESH_MS);
-	end();
-}
-
-/* The group is down for 20 s while it waits, and 20 s while it restarts. */
-static const struct row_fault *
-lose_worker(const char *name)
-{
-	backend.state = DROVER_BACKEND_STATE_DOWN;
-	worker = name;
-	run(20);
-	worker = "";
-	run(20);
-	backend.state = DROVER_BACKEND_STATE_UP;
-	run(20);
-	return state_recent_fault_of(state, FAULT_BACKEND_CRASH, "n1/b", "");
-}
-
-static void
-each_worker_has_its_fault(void)
-{
-	const struct row_fault *fault;
-
-	begin();
-	CU_ASSERT_STRING_EQUAL(lose_worker("n2")->text,
-	    "waited for n2: killed");
-	CU_ASSERT_EQUAL(lose_worker("n2")->flaps, 1);
-	fault = lose_worker("n3");
-	CU_ASSERT_STRING_EQUAL(fault->text, "waited for n3: killed");
-	CU_ASSERT_EQUAL(fault->flaps, 0);
-	/* The head's own crash blames no worker. */
-	fault = lose_worker("");
-	CU_ASSERT_PTR_NULL(strstr(fault->text, "n3"));
-	CU_ASSERT_EQUAL(fault->flaps, 0);
-	end();
-}
-
-static void
-failed_head_ends_the_blame(void)
-{
-	begin();
-	backend.state = DROVER_BACKEND_STATE_DOWN;
-	worker = "n2";
-	run(20);
-	CU_ASSERT_STRING_EQUAL(only()->text, "waits for n2: killed");
-	worker = "";
-	head_has_failed = true;
-	run(120);
-	CU_ASSERT_PTR_NULL(strstr(only()->text, "n2"));
-	head_has_failed = false;
 	end();
 }
 
@@ -721,8 +533,6 @@ missing_key_is_fault_if_clients_fail(void)
 }
 
 static const struct suite_test tests[] = {
-	{ "each worker has its fault", each_worker_has_its_fault },
-	{ "a failed head blames no worker", failed_head_ends_the_blame },
 	{ "a missing key is a fault only if clients fail",
 	    missing_key_is_fault_if_clients_fail },
 	{ "a restart drops a suspected port", restart_drops_a_suspected_port },

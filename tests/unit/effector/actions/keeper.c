@@ -22,7 +22,7 @@ static struct scene {
 	bool			 has_exited, floods;
 	int			 status;	/* of a worker's child */
 	int			 signals, open_ends, open_configs, identities;
-	char			 pauses[128], failures[256];
+	char			 pauses[128], failures[256], awaited[256];
 } scene;
 static bool is_child, changes_user;
 
@@ -76,6 +76,8 @@ play_event(char letter, struct pollfd *signals, int wait_ms)
 		set_input(helps[(int)letter], strlen(helps[(int)letter]));
 	else if (letter == 'R')
 		set_report((struct tunnel_report){ TUNNEL_READY, "ports", "" });
+	else if (letter == 'W')
+		set_report((struct tunnel_report){ TUNNEL_READY, "", "n2" });
 	else if (letter == 'L')
 		set_report((struct tunnel_report){ TUNNEL_LOST, "n2: lost",
 		    "n2:lost" });
@@ -258,6 +260,10 @@ MOCK(int, spread_status_write, const char *runtime, const char *backend,
 		str_add(scene.failures, sizeof(scene.failures), "<%s>", text);
 		return 0;
 	}
+	if (strcmp(backend, "big" SPREAD_AWAITED) == 0) {
+		str_add(scene.awaited, sizeof(scene.awaited), "<%s>", text);
+		return 0;
+	}
 	CHECK_TEXT("big", backend);
 	trace_note("status %s", text);
 	return 0;
@@ -352,7 +358,9 @@ server_runs_while_all_members_respond(void)
 	CHECK_TEXT(HELP SERVES END(50) "<exit 1>", GROUP("", "g", "He1RR1x"));
 	CHECK_TEXT(HELP SERVES LOST END(60) END(50) SERVES END(50) "<exit 1>",
 	    GROUP("", "g", "HeRL.Rx"));
-	CHECK_TEXT("<><n2:lost><>", scene.failures);
+	CHECK_TEXT("<><n2:lost><><" SPREAD_HEAD_FAILED ">", scene.failures);
+	CHECK_TEXT(HELP SERVES END(50) "<exit 1>", GROUP("", "g", "HeRWx"));
+	CHECK_TEXT("<><n2><>", scene.awaited);
 	/* A loss during a stop is no failure of the member. */
 	(void)GROUP("", "g", "HeRT+L");
 	CHECK_TEXT("<><>", scene.failures);

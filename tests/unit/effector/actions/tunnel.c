@@ -610,6 +610,39 @@ connection_times_out(void)
 }
 
 static void
+running_group_waits_for_a_member_that_refuses(void)
+{
+	advance_to(IN_USE);
+	CAUSES("<pause n2 near>" MOVES, on_far_ended(&n2->far->stream));
+	CAUSES("<pause n2 far>", on_far_failed(&n2->far->stream, "reset"));
+	CHECK_TEXT(MOVES, poll_after(CONNECT_MS));
+	CHECK_TEXT("", poll_after(0));
+	CAUSES("<pause n2 far>", on_connected(&n2->connect, UV_ECONNREFUSED));
+	CHECK_TEXT("<lost n2: connection refused>", poll_after(1));
+
+	advance_to(IN_USE);
+	CAUSES("<pause n2 near>" MOVES, on_far_ended(&n2->far->stream));
+	CAUSES("<pause n2 far>", on_far_ended(&n2->far->stream));
+	CHECK_TEXT(MOVES, poll_after(POLL_MS));
+	receive(n2->far, RESUMED);
+	CHECK_TEXT("<read n2 near>", poll_after(CONNECT_MS));
+}
+
+static void
+member_without_a_reply_is_reported(void)
+{
+	advance_to(IN_USE);
+	receive(n2->near, "a");
+	CHECK_TEXT("<send n2 far: a>", poll_after(AWAITED_MS - 1));
+	CHECK_TEXT("<ready >", poll_after(1));
+	CHECK_TEXT("n2", failure);
+	CHECK_TEXT("", poll_after(POLL_MS));
+	receive(n2->far, "b");
+	CHECK_TEXT("<send n2 near: b><ready >", poll_after(0));
+	CHECK_TEXT("", failure);
+}
+
+static void
 leave_member(void)
 {
 	advance_to(IN_USE);
@@ -656,6 +689,10 @@ static const struct suite_test tests[] = {
 	    data_is_forwarded_with_flow_control },
 	{ "a connection outlives the router", connection_outlives_the_router },
 	{ "a connection times out", connection_times_out },
+	{ "a running group waits for a member that refuses",
+	    running_group_waits_for_a_member_that_refuses },
+	{ "a member without a reply is reported",
+	    member_without_a_reply_is_reported },
 	{ "an unused member ends the group", unused_member_ends_the_group },
 };
 
