@@ -16,6 +16,7 @@
 #include "rules/line.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
+#include "rules/typed.h"
 
 /* Return the plan that resolved the fault's last occurrence, or NULL. */
 static const struct row_plan *
@@ -87,13 +88,15 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 		    strategy_find((unsigned int)repair->strategy)->name);
 	if (isolation_is_drained(now->state, fault))
 		str_add(text, FAULT_TEXT_BYTES, "; to end the drain, run "
-		    "\"droverctl undrain %s\"", fault->node);
+		    "\"droverctl %s %s\"", state_hold_on(now->state,
+		    HOLD_MAINTENANCE, fault->node) != NULL ? "maintenance end" :
+		    "undrain", fault->node);
 	if (failed != NULL)
 		str_add(text, FAULT_TEXT_BYTES,
 		    "; P%" PRId64 " (%s) %s: %s", failed->id,
 		    strategy_find((unsigned int)failed->strategy)->name,
 		    plan_has_failed(failed) ? "failed" : "was withdrawn",
-		    CLIP(failed->end_reason, 256));
+		    CLIP(typed_get_end_detail(failed), 256));
 	/* A character that was cut in two would be invalid in JSON. */
 	line_make(text);
 	return text;

@@ -335,8 +335,9 @@ an_alert_about_a_drain_names_its_end(void)
 {
 	struct row_node *node = malloc(sizeof(*node));
 	struct row_fault *fault = malloc(sizeof(*fault));
+	struct row_hold *hold = malloc(sizeof(*hold));
 
-	CU_ASSERT_FATAL(node != NULL && fault != NULL);
+	CU_ASSERT_FATAL(node != NULL && fault != NULL && hold != NULL);
 	*node = (struct row_node){ .name = "n1", .state = NODE_UP,
 		.drain = DRAIN_DONE };
 	*fault = (struct row_fault){ .id = 7, .node = "n1", .target = "n1",
@@ -350,6 +351,40 @@ an_alert_about_a_drain_names_its_end(void)
 	    .entry = &receiver, .state = door.state, .now_ms = 600000 },
 	    &notice));
 	CU_ASSERT_PTR_NOT_NULL(strstr(notice.text, "droverctl undrain n1"));
+	*hold = (struct row_hold){ .id = 8, .kind = HOLD_MAINTENANCE,
+		.scope = "n1", .until_ms = INT64_MAX };
+	CU_ASSERT_EQUAL(state_put(door.state, ROW_TABLE_HOLD, hold), 0);
+	CU_ASSERT_FATAL(notices_next(&notices, &(struct notices_now){
+	    .entry = &receiver, .state = door.state, .now_ms = 600000 },
+	    &notice));
+	CU_ASSERT_PTR_NOT_NULL(strstr(notice.text,
+	    "droverctl maintenance end n1"));
+	end_news();
+}
+
+static void
+a_withdrawal_is_stated_once(void)
+{
+	struct row_fault *fault = malloc(sizeof(*fault));
+	struct row_plan *plan = malloc(sizeof(*plan));
+
+	CU_ASSERT_FATAL(fault != NULL && plan != NULL);
+	*fault = (struct row_fault){ .id = 7, .node = "n1", .target = "n1/a",
+		.class = FAULT_BACKEND_CRASH, .since_ms = 1, .open_ms = 1,
+		.severity = DROVER_SEVERITY_MAJOR,
+		.state = FAULT_STATE_ESCALATED };
+	*plan = (struct row_plan){ .id = 9, .fault = 7, .proposed_ms = 2,
+		.state = PLAN_STATE_ROLLED_BACK, .mode = PLAN_MODE_MANUAL,
+		.strategy = STRATEGY_BACKEND_RESTART, .end_ms = 3,
+		.end_code = PLAN_END_WITHDRAWN,
+		.end_reason = "withdrawn: a works" };
+	begin_news();
+	CU_ASSERT_EQUAL(state_put(door.state, ROW_TABLE_FAULT, fault), 0);
+	CU_ASSERT_EQUAL(state_put(door.state, ROW_TABLE_PLAN, plan), 0);
+	CU_ASSERT_FATAL(notices_next(&notices, &(struct notices_now){
+	    .entry = &receiver, .state = door.state, .now_ms = 600000 },
+	    &notice));
+	CU_ASSERT_PTR_NOT_NULL(strstr(notice.text, ") was withdrawn: a works"));
 	end_news();
 }
 
@@ -520,6 +555,7 @@ a_brief_restart_does_not_lengthen_an_outage(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a withdrawal is stated once", a_withdrawal_is_stated_once },
 	{ "a waiting plan has no deadline", a_waiting_plan_has_no_deadline },
 	{ "a late stop keeps the plan", a_late_stop_keeps_the_plan },
 	{ "the first of two approvals expires",
