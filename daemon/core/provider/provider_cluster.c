@@ -76,6 +76,7 @@ transfer_leadership(void *context, const char *node, api_done *done,
 	struct api_outcome outcome = { .result.reply = REPLY_STARTING };
 	struct provider_call *pending = malloc(sizeof(*pending));
 	struct core *core = context;
+	const struct cluster_state *state = shared_current(&core->shared);
 	int error = -ENOMEM;
 	uint64_t id;
 
@@ -93,6 +94,13 @@ transfer_leadership(void *context, const char *node, api_done *done,
 		outcome.result.reply = status_to_reply(error);
 		str_clip(outcome.result.subject, sizeof(outcome.result.subject),
 		    node);
+		if (error == -ENOENT && state != NULL &&
+		    state_node(state, node) != NULL) {
+			outcome.result.reply = REPLY_NOT_ABLE;
+			str_fmt(outcome.result.subject,
+			    sizeof(outcome.result.subject), "%s is not a voter",
+			    node);
+		}
 	}
 	free(pending);
 	done(done_context, &outcome);

@@ -49,6 +49,9 @@ await "the rekey is in the audit log" stands cluster.rekey \
     ".object == \"cluster/test\" and .actor == \"$user\" and
     .note == \"a key was lost\" and (.origin | endswith(\"at $asked\"))"
 
+! ctl "$asked" cluster transfer n4 >"$work/out" 2>&1 &&
+    grep -q 'n4 is not a voter' "$work/out" ||
+    fail "the transfer to a non-member: $(cat "$work/out")"
 other=$(tail -n 1 <<<"$followers")
 ctl "$asked" cluster transfer "$other" >"$work/out" 2>&1 ||
     fail "cannot transfer the leadership to $other: $(cat "$work/out")"

@@ -490,7 +490,7 @@ leadership_transfer_request_audited(void)
 	register_voter("n2");
 	/* n2 is registered as a voter but is not in the Raft configuration. */
 	CU_ASSERT_EQUAL(ask(&root, REQUEST_POST, "/api/v1/cluster/transfer",
-	    "{\"node\":\"n2\"}"), REPLY_NO_NODE);
+	    "{\"node\":\"n2\"}"), REPLY_NOT_ABLE);
 	act = shared_audit(&core.shared, 0);
 	CU_ASSERT_STRING_EQUAL(act->verb, "cluster.transfer");
 	CU_ASSERT_STRING_EQUAL(act->object, "node/n2");
