@@ -113,7 +113,11 @@ note_faults(struct export *export, const struct flight_image *image)
 		    (export->fault != 0 && fault->id != export->fault) ||
 		    json_object_get(export->logs, fault->node) != NULL)
 			continue;
-		json_object_set_new(export->logs, fault->node, json_null());
+		/* The node of a fault may be "cluster", which has no log. */
+		INCIDENT_EACH_WITH_DOWN(node, image, node)
+			if (strcmp(node->name, fault->node) == 0)
+				json_object_set_new(export->logs, node->name,
+				    json_null());
 		INCIDENT_EACH_WITH_DOWN(row, image, backend) {
 			str_setf(name, sizeof(name), "%s/%s", row->node,
 			    row->name);

@@ -34,6 +34,12 @@ await_within 90 'a fault that says why' has n1 faults '.faults | any(.class ==
 # later.
 await 'the list to report the failure' \
     output_has 'own cannot be placed' ctl n3 placements
+# The fault belongs to the cluster, which has no log.
+unmet=$(ask n1 faults | jq '.faults[] | select(.class == "placement.unmet").id')
+await 'an export of the fault' \
+    ctl n1 incident export "F$unmet" --file "$work/unmet"
+ctl n1 incident export "F$unmet" --file "$work/again" >"$work/out" 2>&1
+no_match -q warning "$work/out" || fail "the export: $(cat "$work/out")"
 
 # approve CLASS NODE OPERATION...: approve the proposed plan, which must have
 # these steps, and wait until it succeeds.
