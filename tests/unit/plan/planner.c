@@ -471,8 +471,8 @@ each_reason_is_given_once(void)
 	CU_ASSERT_STRING_EQUAL(made.reason, "watch, model.unload: a stronger "
 	    "repair has failed; backend.restart, model.unload+restart: "
 	    "already tried without success; quarantine: no other backend "
-	    "serves its models; failover: the target served no models; "
-	    "backend.recover: a restart has already failed");
+	    "serves its models; failover: no model can or needs to be loaded "
+	    "elsewhere; backend.recover: a restart has already failed");
 }
 
 static void

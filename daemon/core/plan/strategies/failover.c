@@ -32,8 +32,7 @@ check_failover(const struct planner_input *asked)
 	for (i = 0; i < asked->model_count; i++)
 		if (find_offer(asked, asked->models[i]) != NULL)
 			return NULL;
-	return asked->model_count == 0 ? "the target served no models" :
-	    "no model can or needs to be loaded elsewhere";
+	return "no model can or needs to be loaded elsewhere";
 }
 
 /* Load the models on other nodes.  The routers then redirect the traffic. */
