@@ -1,4 +1,5 @@
 /* Test that a log is continued without losing or repeating a request. */
+#include "serverlog/log_path.h"
 #include "tests/unit/serverlog/lines.h"
 
 static void
@@ -14,6 +15,40 @@ continued_stream(void)
 	begin(LOG_FRAMING_ENGINE);
 	add(0, "HTTP/1.0 200 OK\r\n\r\n2027-01-01T10:00:00Z " CHAT(200, "1s"));
 	CU_ASSERT(finish() == 1);
+}
+
+static int64_t canary_ns;
+
+static void
+note_canary(void *context, const struct log_entry *entry)
+{
+	(void)context;
+	CU_ASSERT(entry->is_marked);
+	canary_ns = entry->record.started_ns;
+}
+
+/* Return the start that is recorded for a canary which was sent at 1000.5 s. */
+static int64_t
+date_canary(const char *stamp)
+{
+	begin(LOG_FRAMING_ENGINE);
+	tracker.emit = note_canary;
+	canary_ns = -1;
+	add(0, "HTTP/1.0 200 OK\r\n\r\n");
+	add(0, stamp);
+	add(0, ACCESS(200, "1s",
+	    "/api/generate" LOG_PATH_CANARY "1000500&" LOG_PATH_MARK));
+	(void)finish();
+	return canary_ns;
+}
+
+/* With whole seconds, the canary's task can be dated before it was sent. */
+static void
+whole_seconds(void)
+{
+	CU_ASSERT(date_canary("1970-01-01T00:16:41.5Z ") ==
+	    1000500 * NS_PER_MS);
+	CU_ASSERT(date_canary("1970-01-01T00:16:41Z ") == 0);
 }
 
 static void
@@ -135,6 +170,7 @@ static const struct suite_test tests[] = {
 	    replaced_after_any_line },
 	{ "a stream continues after its position", continued_stream },
 	{ "a new follower finds a held request's tokens", replaced_follower },
+	{ "whole seconds do not date a canary", whole_seconds },
 	{ "an engine's full backlog is a gap", full_backlog },
 	{ "full tables lose no request", full_tables },
 };
