@@ -64,6 +64,8 @@ when_parse_duration(const char *text, int64_t *ms)
 		size_t length = strspn(text, DIGITS ".");
 		int64_t unit_ms;
 
+		if (number < 0)
+			return "is negative";
 		if (length == 0 || end != text + length)
 			return "is not a number";
 		text = end + strspn(end, " ");

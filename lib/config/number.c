@@ -86,7 +86,8 @@ read_decimal(struct decimal *decimal, const char *text, size_t length)
 		return read_fraction(decimal, text, length);
 	}
 	if (i == 0)
-		return "is not a number";
+		return length > 1 && text[0] == '-' && text[1] >= '0' &&
+		    text[1] <= '9' ? "is negative" : "is not a number";
 	if (i > 1 && text[0] == '0')
 		return "begins with a zero";
 	return NULL;

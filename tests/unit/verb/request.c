@@ -249,7 +249,7 @@ errors_reported_in_one_line(void)
 		    "--force cannot be used with undrain" },
 		{ "hold n1 --for 10", "--for \"10\" has no unit; "
 		    "expected a duration such as 90s, 10m, 2h or 7d" },
-		{ "hold n1 --for -5s", "--for \"-5s\" is not a number; "
+		{ "hold n1 --for -5s", "--for \"-5s\" is negative; "
 		    "expected a duration such as 90s, 10m, 2h or 7d" },
 		{ "hold n1 --for 0s", "--for \"0s\" must be greater than zero; "
 		    "expected a duration such as 90s, 10m, 2h or 7d" },
