@@ -265,6 +265,11 @@ struct api_provider {
 				    char *program);
 	/* Return why a node's usage counters are incomplete, or NULL. */
 	const char		*(*usage_gap)(void *context, const char *node);
+	/*
+	 * Start to store the counts that wait in memory.  Returns true until
+	 * they are stored.  May be NULL.
+	 */
+	bool			(*flush_usage)(void *context);
 	/* List the receivers and their status, or NULL if out of memory. */
 	json_t			*(*notify)(void *context);
 	/*

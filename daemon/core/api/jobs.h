@@ -14,7 +14,7 @@ struct api_exchange;
 
 /* There must be fewer queues than the four threads of the pool. */
 enum api_queue {
-	API_QUEUE_HISTORY,	/* graphs and searches for requests */
+	API_QUEUE_HISTORY,	/* graphs and searches */
 	API_QUEUE_CAPACITY,
 	API_QUEUE_REPORTS,	/* usage reports and backups */
 	API_QUEUES

@@ -66,12 +66,7 @@ void	resource_keys_reply(struct api_exchange *exchange, json_t *body);
  */
 void	resource_report_reply(struct api_exchange *exchange, json_t *body,
 	    int64_t start_s, int64_t now_s);
-/*
- * Set the function that starts to store the counts that wait in memory.  It
- * returns true until they are stored.
- */
-void	resource_set_usage_flush(bool (*flush)(void *context));
-/* Return true if the request will be served again after such a flush. */
+/* Return true if the request will be served again after flush_usage(). */
 bool	resource_awaits_usage(struct api_exchange *exchange);
 /* Add the usage counters to a backup, take ownership of it, and respond. */
 void	resource_backup_reply(struct api_exchange *exchange, void *image,

@@ -7,6 +7,7 @@
 #include "core/api/server.h"
 #include "core/capacity/failure_risk.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "rules/expiry.h"
 #include "rules/fault.h"
@@ -469,10 +470,16 @@ resource_cluster_status(struct api_exchange *exchange)
 }
 
 struct audit_page {
-	struct json_writer	text;
-	size_t		limit;
-	size_t		count;
-	int64_t		last;		/* id of the last row */
+	struct api_job		 job;
+	struct state_audit_query query;
+	char			 actor[ROUTE_NAME_BYTES];
+	char			 object[ROUTE_NAME_BYTES];
+	char			 path[PATH_MAX];	/* of the state file */
+	json_t			*body;
+	struct json_writer	 text;
+	size_t			 limit, count;
+	int64_t			 last;		/* id of the last row */
+	int			 result;	/* 1 if there are more rows */
 };
 
 /*
@@ -497,14 +504,13 @@ add_audit(void *context, const struct row_audit *row)
 
 /* Parse the query.  Returns false after refusing the request. */
 static bool
-read_audit_query(struct api_exchange *exchange,
-    struct state_audit_query *query, char actor[ROUTE_NAME_BYTES],
-    char object[ROUTE_NAME_BYTES])
+read_audit_query(struct api_exchange *exchange, struct audit_page *page)
 {
 	const struct api_request *request = &exchange->request;
 	unsigned long long before, after, limit;
-	int by_actor = route_query(request, "actor", actor, ROUTE_NAME_BYTES);
-	int by_object = route_query(request, "object", object,
+	int by_actor = route_query(request, "actor", page->actor,
+	    ROUTE_NAME_BYTES);
+	int by_object = route_query(request, "object", page->object,
 	    ROUTE_NAME_BYTES);
 
 	if (route_query_number(request, "before", 0, INT64_MAX, 0,
@@ -519,45 +525,77 @@ read_audit_query(struct api_exchange *exchange,
 		    exchange->match.route->query);
 		return false;
 	}
-	*query = (struct state_audit_query){ .before = (int64_t)before,
-		.after = (int64_t)after, .limit = limit,
+	page->limit = limit;
+	page->query = (struct state_audit_query){ .before = (int64_t)before,
+		.after = (int64_t)after,
 		.people = query_is_yes(exchange, "people"),
-		.actor = by_actor == 0 ? actor : NULL,
-		.object = by_object == 0 ? object : NULL };
+		.actor = by_actor == 0 ? page->actor : NULL,
+		.object = by_object == 0 ? page->object : NULL };
 	return true;
 }
 
+static void
+read_audit(void *context)
+{
+	struct audit_page *page = context;
+
+	json_writer_text(&page->text, ",\"audit\":[");
+	page->result = state_audit_peek(page->path, &page->query, add_audit,
+	    page);
+	json_writer_text(&page->text, "]");
+	/* The cursor for the next page is 0 on the last page. */
+	if (page->text.failed || json_object_set_new(page->body, "next_before",
+	    json_integer(page->result == 1 ? page->last : 0)) != 0)
+		page->result = -ENOMEM;
+}
+
+static void
+send_audit(void *context, bool ran)
+{
+	struct audit_page *page = context;
+	struct api_exchange *exchange = page->job.exchange;
+
+	if (!ran)
+		exchange_refuse(exchange, REPLY_BUSY, "");
+	else if (page->result < 0)
+		exchange_refuse(exchange, page->result == -EUCLEAN ?
+		    REPLY_STATE_DAMAGED : REPLY_INTERNAL,
+		    strerror(-page->result));
+	else
+		exchange_reply_text(exchange, REPLY_OK, json_incref(page->body),
+		    &page->text);
+	json_decref(page->body);
+	json_writer_free(&page->text);
+	free(page);
+}
+
+/* A filter that matches few records scans them all, so leave the loop. */
 void
 resource_audit(struct api_exchange *exchange)
 {
 	const struct api_provider *provider = &exchange->api->provider;
-	char actor[ROUTE_NAME_BYTES], object[ROUTE_NAME_BYTES];
-	struct audit_page page = { .limit = 0 };
-	struct state_audit_query query;
-	const struct cluster_state *state;
-	int error;
+	struct audit_page *page = calloc(1, sizeof(*page));
 
-	if (!read_audit_query(exchange, &query, actor, object))
-		return;
-	state = resource_state(exchange);
-	if (state == NULL)
-		return;
-	page.limit = query.limit;
-	query.limit = 0;
-	json_writer_text(&page.text, ",\"audit\":[");
-	error = state_audit_read(provider->state(provider->context), &query,
-	    add_audit, &page);
-	json_writer_text(&page.text, "]");
-	if (error >= 0) {
-		/* The cursor for the next page is 0 on the last page. */
-		answer(exchange, json_pack("{s:I}", "next_before",
-		    error == 1 ? (json_int_t)page.last : (json_int_t)0),
-		    &page.text);
+	if (page == NULL) {
+		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 		return;
 	}
-	json_writer_free(&page.text);
-	exchange_refuse(exchange, error == -EUCLEAN ? REPLY_STATE_DAMAGED :
-	    REPLY_INTERNAL, strerror(-error));
+	if (!read_audit_query(exchange, page) ||
+	    resource_state(exchange) == NULL) {
+		free(page);
+		return;
+	}
+	/* The reader sees only the records that have been committed. */
+	if (provider->settle != NULL)
+		provider->settle(provider->context);
+	str_setf(page->path, sizeof(page->path), "%s/state.db",
+	    exchange->api->state_directory);
+	page->body = json_object();
+	shared_add_age(exchange, page->body);
+	page->job = (struct api_job){ .context = page, .run = read_audit,
+		.done = send_audit, .exchange = exchange };
+	if (!api_job_add(exchange->api, API_QUEUE_HISTORY, &page->job))
+		send_audit(page, false);
 }
 
 void

@@ -56,19 +56,13 @@ struct usage_query {
 	void			(*respond)(struct usage_query *query);
 };
 
-static bool (*flush_usage)(void *context);
-
-void
-resource_set_usage_flush(bool (*flush)(void *context))
-{
-	flush_usage = flush;
-}
-
 bool
 resource_awaits_usage(struct api_exchange *exchange)
 {
-	if (exchange->connection == NULL || flush_usage == NULL ||
-	    !flush_usage(exchange->api->provider.context))
+	const struct api_provider *provider = &exchange->api->provider;
+
+	if (exchange->connection == NULL || provider->flush_usage == NULL ||
+	    !provider->flush_usage(provider->context))
 		return false;
 	connection_pause(exchange->connection, FLUSH_POLL_MS, serve_again);
 	return true;

@@ -661,9 +661,9 @@ provider_of(struct core *core)
 		.examine = examine_servers,
 		.name_client = name_client,
 		.usage_gap = find_usage_gap,
+		.flush_usage = flush_usage,
 	};
 
-	resource_set_usage_flush(flush_usage);
 	provide_config(&provider);
 	if (core->modules.healing.notify != NULL) {
 		provider.notify = list_receivers;
