@@ -1,3 +1,4 @@
+#include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "openmetrics.h"
@@ -13,6 +14,9 @@
 #include "shm/progress_table.h"
 #include "shm/finding_table.h"
 #include "shm/timing_table.h"
+
+/* A row is exported for this long after its end, so that scrapers see that. */
+#define ENDED_NS	(3600 * NS_PER_S)
 
 /*
  * The name of each metric type in both formats, and the suffix of its samples.
@@ -518,15 +522,38 @@ print_histogram_family(const struct table_samples *samples)
 	return true;
 }
 
+/* Thousands of faults and plans stay listed, each with a dozen series. */
+static void
+drop_past_rows(const struct drover_segment *segment,
+    struct openmetrics_table *table)
+{
+	const int64_t limit_ns = clock_ns(CLOCK_REALTIME) - ENDED_NS;
+	const uint32_t index = table->table->index;
+	struct drover_column ended, kept;
+	bool has_locks = drover_column_find(segment, index, "kept", &kept) == 0;
+	uint32_t count = 0;
+
+	if (drover_column_find(segment, index, "ended", &ended) != 0)
+		return;
+	for (uint32_t i = 0; i < table->row_count; i++) {
+		int64_t ended_ns = drover_get_i64(&ended, table->rows[i]);
+
+		if (ended_ns <= 0 || ended_ns > limit_ns || (has_locks &&
+		    drover_get_i64(&kept, table->rows[i]) == DROVER_FLAG_YES))
+			table->rows[count++] = table->rows[i];
+	}
+	table->row_count = count;
+}
+
 void
 openmetrics_rows(FILE *stream, enum openmetrics_format format,
-    const struct drover_segment *segment,
-    const struct openmetrics_table *table)
+    const struct drover_segment *segment, struct openmetrics_table *table)
 {
 	const struct table_samples samples = { stream, format, segment,
 		table };
 	uint32_t i;
 
+	drop_past_rows(segment, table);
 	if (table->row_count == 0 || print_histogram_family(&samples))
 		return;
 	print_info_family(&samples);

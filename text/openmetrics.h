@@ -41,9 +41,10 @@ struct openmetrics_table {
 	bool				 hides_addresses;
 };
 
+/* Print the rows, after removing those that ended over an hour ago. */
 void	openmetrics_rows(FILE *stream, enum openmetrics_format format,
 	    const struct drover_segment *segment,
-	    const struct openmetrics_table *table);
+	    struct openmetrics_table *table);
 /*
  * Print the state of the segment's writer, so that stale values can be
  * detected. silent_seconds is the time since the last heartbeat, or NaN if

@@ -10,7 +10,7 @@ drover_unit_test(api-rights SOURCES rights_test.c fixture.c
 drover_unit_test(api-caller SOURCES caller_test.c fixture.c
 	LIBS drover-core-parts)
 drover_unit_test(api-served SOURCES served_test.c fixture.c
-	LIBS drover-core-parts)
+	LIBS drover-core-parts drover-openmetrics)
 drover_unit_test(api-reload SOURCES reload_test.c fixture.c
 	LIBS drover-core-parts)
 drover_unit_test(api-tls SOURCES tls_test.c tls_client.c fixture.c

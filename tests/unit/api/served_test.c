@@ -16,6 +16,7 @@
 #include "lib/clock.h"
 #include "lib/util.h"
 #include "store/usage_db.h"
+#include "text/openmetrics.h"
 
 #define TAIL	" HTTP/1.1\r\nHost: x\r\n\r\n"
 #define LINE(id, model)							\
@@ -154,6 +155,32 @@ report_delays_no_search(void)
 	fixture_close(&fixture);
 }
 
+/* The loop must serve other requests while the audit log is being read. */
+static void
+audit_is_read_outside_loop(void)
+{
+	uv_sem_t release;
+	struct api_job search = { .context = &release, .run = await_release,
+		.done = on_released };
+	struct fixture fixture;
+	struct client client;
+
+	fixture_open(&fixture, NULL);
+	CU_ASSERT_EQUAL_FATAL(uv_sem_init(&release, 0), 0);
+	CU_ASSERT_FATAL(api_job_add(fixture.api, API_QUEUE_HISTORY, &search));
+	client_open(&client, &fixture);
+	client_say(&client, "GET /api/v1/audit?actor=anna" TAIL);
+	AWAIT(&fixture.loop, search.next != NULL ||
+	    client_heard(&client, "HTTP") > 0);
+	ask(&fixture, "audit?limit=x", "400 Bad", "BAD_FIELD");
+	CU_ASSERT_EQUAL(client_heard(&client, "HTTP"), 0);
+	uv_sem_post(&release);
+	AWAIT(&fixture.loop, client_heard(&client, "\"audit\":[]") == 1);
+	CU_ASSERT_EQUAL(client_heard(&client, "\"next_before\":0"), 1);
+	client_close(&client);
+	fixture_close(&fixture);
+}
+
 /* Store a request of the node "one" that arrived some hours ago. */
 static void
 store_request(const struct fixture *fixture, const char *id, int hours)
@@ -289,7 +316,39 @@ first_action_awaits_the_registration(void)
 	}
 }
 
+static void
+metrics_omit_long_ended_faults(void)
+{
+	const int64_t now_ns = clock_ns(CLOCK_REALTIME);
+	const struct drover_fault_row faults[] = { { .id = 1 },
+		{ .id = 2, .ended = now_ns - 3000 * NS_PER_S },
+		{ .id = 3, .ended = now_ns - 4000 * NS_PER_S } };
+	const void *rows[] = { &faults[0], &faults[1], &faults[2] };
+	struct drover_table described;
+	struct drover_column state;
+	struct drover_segment *segment;
+	struct fixture fixture;
+	char text[8192] = "";
+	FILE *stream = fmemopen(text, sizeof(text), "w");
+
+	fixture_open(&fixture, NULL);
+	CU_ASSERT_FATAL(drover_segment_attach(&segment, fixture.segment) == 0);
+	(void)drover_table_describe(segment, DROVER_TABLE_FAULT, &described);
+	(void)drover_column_find(segment, DROVER_TABLE_FAULT, "state", &state);
+	openmetrics_rows(stream, OPENMETRICS_1, segment,
+	    &(struct openmetrics_table){ .table = &described, .columns = &state,
+	    .count = 1, .rows = rows, .row_count = ARRAY_SIZE(rows) });
+	fclose(stream);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "id=\"1\""));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "id=\"2\""));
+	CU_ASSERT_PTR_NULL(strstr(text, "id=\"3\""));
+	drover_segment_detach(segment);
+	fixture_close(&fixture);
+}
+
 static const struct suite_test tests[] = {
+	{ "metrics omit faults that ended long ago",
+	    metrics_omit_long_ended_faults },
 	{ "the first action awaits the registration",
 	    first_action_awaits_the_registration },
 	{ "an invalid note filter matches nothing",
@@ -298,6 +357,8 @@ static const struct suite_test tests[] = {
 	{ "a request is found while its log exists",
 	    request_found_while_log_exists },
 	{ "a long report delays no search", report_delays_no_search },
+	{ "the audit log is read outside the loop",
+	    audit_is_read_outside_loop },
 	{ "the history is searched on request",
 	    history_is_searched_on_request },
 	{ "the last complete log line is returned",
