@@ -62,6 +62,7 @@ struct counted_server {
 	size_t			brief;
 	uint32_t		idle_ms;
 	size_t			answered;
+	size_t			blocked;
 	struct socket_end	active_client;
 };
 
@@ -475,6 +476,7 @@ count_connection(void *context, const struct socket_seen *seen)
 		server->brief += has_brief_response(seen) &&
 		    seen->silent_ms < server->idle_ms;
 		server->answered += seen->sends && !seen->waits;
+		server->blocked += seen->is_blocked;
 		if (seen->waits || seen->sends)
 			server->active_client = seen->remote;
 	}
@@ -628,6 +630,7 @@ store_counts(const struct clients *clients, const struct counted_server *server,
 	count->idle = server->idle;
 	count->brief = server->brief;
 	count->answered = server->answered;
+	count->blocked = server->blocked;
 	count->active_client = server->active_client;
 	for (i = 0; i < server->address_count; i++) {
 		if (server->listener[i] == NO_LISTENER)
@@ -656,7 +659,7 @@ clients_count(struct clients *clients, struct client_count *counts,
 	for (i = 0; i < count; i++) {
 		counts[i].connections = NAN;
 		counts[i].waiting = counts[i].answered = 0;
-		counts[i].idle = counts[i].brief = 0;
+		counts[i].idle = counts[i].brief = counts[i].blocked = 0;
 		counts[i].listener_inode = 0;
 		counts[i].listener_uid = 0;
 		counts[i].listener_port = 0;

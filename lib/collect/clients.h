@@ -53,6 +53,8 @@ struct client_count {
 	size_t	 brief;
 	/* Output: connections on which a response is being sent. */
 	size_t	 answered;
+	/* Output: connections whose client has stopped reading a response. */
+	size_t	 blocked;
 	/* Output: one of the clients that are waiting or being answered. */
 	struct socket_end active_client;
 	/* Output: the listening socket.  The inode is 0 if none was found. */

@@ -312,6 +312,8 @@ parse_socket(const struct dump *dump, const struct nlmsghdr *header)
 	seen.inode = message.idiag_inode;
 	seen.unread = message.idiag_rqueue;
 	parse_attributes(header, &seen);
+	seen.is_blocked = message.idiag_wqueue > 0 && seen.bytes_out > 0 &&
+	    (!seen.sends || message.idiag_retrans > 0);
 	if ((!seen.intercepted || dump->wants_intercepted) && !is_poll(&seen))
 		dump->take(dump->context, &seen);
 }

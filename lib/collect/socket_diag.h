@@ -45,6 +45,8 @@ struct socket_seen {
 	/* The socket has received data and has sent nothing since. */
 	bool			waits;
 	bool			sends;	/* the socket sent data recently */
+	/* The peer has stopped accepting the data that is queued for it. */
+	bool			is_blocked;
 	/* drover-intercept has diverted the connection.  Needs Linux 5.10. */
 	bool			intercepted;
 	uint32_t		silent_ms; /* time since the last data */

@@ -402,7 +402,8 @@ is_engine_asked(const struct waiting_input *input, const char *model)
 }
 
 /*
- * Add the direct requests that the log shows to the task of their model.
+ * Add the direct requests that the log shows to the task of their model, unless
+ * they may all be waiting for their own clients to read.
  * Returns true if the log may have affected the task's output or allowance.
  */
 static bool
@@ -412,7 +413,8 @@ add_logged(struct backend_waiting *waiting, const struct waiting_input *input,
 	const struct logged_work *work =
 	    &find_model(waiting, task->name)->logged;
 
-	if (work->requests == 0 || !is_engine_asked(input, task->name)) {
+	if (work->requests <= input->clients->blocked ||
+	    !is_engine_asked(input, task->name)) {
 		/* A request may be queued behind one of unknown length. */
 		if (has_unknown_prompt)
 			task->prompt_s = NAN;
@@ -472,7 +474,7 @@ describe_requests(struct backend_waiting *waiting,
 	/* NaN also tells the detector not to trust a logged prompt length. */
 	if (direct > 0 || uses_log)
 		any.prompt_s = NAN;
-	if (!row->engine_per_model && status->canaries)
+	if (!row->engine_per_model && status->canaries && !row->direct_blocked)
 		add_recorded(waiting, status, &any, row);
 	waiting->tasks[count++] = any;
 	row->tasks = waiting->tasks;
@@ -496,6 +498,7 @@ waiting_sample(struct backend_waiting *waiting,
 		.several_loaded =
 		    status->value[BACKEND_METRIC_models_loaded] > 1,
 		.direct_output = input->clients->answered > 0,
+		.direct_blocked = input->clients->blocked > 0,
 		.processes = { .engines = report->engines,
 			.count = report->engine_count,
 			.identified = report->identified,

@@ -382,8 +382,9 @@ follow_task(const struct hang *hang, struct hang_history *history,
 	}
 	if (task->requests > 0 && !task->may_be_forged)
 		count_idleness(hang, history, task, signs);
+	/* A probe that waits behind a blocked response proves nothing. */
 	if (task->requests == 0 && !row->silent &&
-	    !has_failed_probe(history, row->at_ms))
+	    (row->direct_blocked || !has_failed_probe(history, row->at_ms)))
 		return;
 	history->waited_ms = row->at_ms;
 	history->quiet_ms += signs->passed_ms;

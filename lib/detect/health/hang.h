@@ -120,6 +120,8 @@ struct hang_row {
 	bool				 swapping;
 	/* A client that bypasses the router is receiving bytes. */
 	bool				 direct_output;
+	/* Such a client has stopped reading, and its slot waits for it. */
+	bool				 direct_blocked;
 	/* A loaded model is past its expiry time, so a request holds it. */
 	bool				 unloading;
 	struct hang_processes		 processes;

@@ -1,4 +1,4 @@
-/* Test that counting clients does not list the connections without need. */
+/* Test the counting of clients while no data flows. */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -58,19 +58,26 @@ connect_client(void)
 	return fd;
 }
 
-static void
-connections_are_not_listed_at_rest(void)
+static int
+open_server(void)
 {
 	const struct sockaddr_in loopback = { .sin_family = AF_INET,
 		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-	int server = socket(AF_INET, SOCK_STREAM, 0), own, client;
+	int server = socket(AF_INET, SOCK_STREAM, 0);
 	socklen_t length = sizeof(address);
 
 	CU_ASSERT_FATAL(clients_open(&clients) == 0 && bind(server,
 	    (const struct sockaddr *)&loopback, sizeof(loopback)) == 0 &&
 	    listen(server, 8) == 0 &&
 	    getsockname(server, (struct sockaddr *)&address, &length) == 0);
-	own = connect_client();
+	return server;
+}
+
+static void
+connections_are_not_listed_at_rest(void)
+{
+	int server = open_server(), own = connect_client(), client;
+
 	CU_ASSERT_TRUE(comes_to_rest(own));
 	/* Without a client, nobody needs to know the router's connections. */
 	router = getppid();
@@ -89,9 +96,46 @@ connections_are_not_listed_at_rest(void)
 	clients_close(clients);
 }
 
+static bool
+becomes_blocked(size_t wanted, int reader)
+{
+	struct client_count count = { .addresses = &address,
+		.address_count = 1, .own = { -1, -1, -1 } };
+	char bytes[65536];
+
+	for (int tries = 0; tries < 20000; tries++) {
+		while (recv(reader, bytes, sizeof(bytes), MSG_DONTWAIT) > 0)
+			continue;
+		clients_count(clients, &count, 1, 0);
+		if (count.blocked == wanted && count.answered == 0)
+			return true;
+		usleep(1000);
+	}
+	return false;
+}
+
+static void
+a_client_that_does_not_read_is_blocked(void)
+{
+	static const char bytes[4096];
+	int server = open_server(), client = connect_client();
+	int sender = accept(server, NULL, NULL);
+
+	while (send(sender, bytes, sizeof(bytes), MSG_DONTWAIT) > 0)
+		continue;
+	CU_ASSERT_TRUE(becomes_blocked(1, -1));
+	CU_ASSERT_TRUE(becomes_blocked(0, client));
+	close(client);
+	close(sender);
+	close(server);
+	clients_close(clients);
+}
+
 static const struct suite_test tests[] = {
 	{ "connections are not listed at rest",
 	    connections_are_not_listed_at_rest },
+	{ "a client that does not read is blocked",
+	    a_client_that_does_not_read_is_blocked },
 };
 
 SUITE_MAIN("clients-rest", tests)

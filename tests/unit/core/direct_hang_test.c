@@ -35,6 +35,8 @@ static struct world {
 	double			read, written, wanted;
 	struct request_report	task;
 	bool			spins, has_lost_slot, is_captured;
+	/* The client does not read, and another may wait for the same slot. */
+	bool			is_unread, has_second_client;
 	/* The runner's time on a CPU, and waiting for one, in each second. */
 	double			running_s, waiting_s;
 	int			canary_s;	/* its start, or 0 */
@@ -114,6 +116,8 @@ run_runner(void)
 	struct request_report *task = &world.task;
 
 	engine->requests = world.is_asked && !world.has_lost_slot;
+	if (world.is_unread)
+		return;
 	if (engine->requests > 0 || world.spins) {
 		engine->cpu_s += world.running_s;
 		engine->runnable_s += world.waiting_s;
@@ -187,8 +191,9 @@ judge(void)
 {
 	static const struct router_reader router;
 	bool is_streaming = world.written > 0 && !(world.setup & UNSTREAMED);
-	struct client_count clients = {
-		.waiting = world.is_asked && !is_streaming };
+	struct client_count clients = { .blocked = world.is_unread,
+		.waiting = (world.is_asked && !is_streaming) ||
+		    world.has_second_client };
 	struct hang_row row;
 
 	waiting_sample(&world.waiting, &(struct waiting_input){
@@ -455,6 +460,26 @@ a_lost_slot_is_found_among_several_models(void)
 	}
 }
 
+static void
+a_client_that_stops_reading_is_no_hang(void)
+{
+	for (int variant = 0; variant < 4; variant++) {
+		begin(variant & TWO_LOADED, 200, 20);
+		world.shows_progress = variant & 1;
+		CU_ASSERT_TRUE(serve(20, 30));
+		ask(20, 5000);
+		CU_ASSERT_EQUAL(run(10), NEVER);
+		world.is_unread = true;
+		/* A periodic canary waits for the slot of that client. */
+		model_name_shorten(world.status.canary_model, "m");
+		world.canary_s = world.now_s;
+		EXPECT(variant, run(3600), NEVER);
+		/* The server is reported once it fails another client. */
+		world.has_second_client = true;
+		EXPECT(variant, run(40) != NEVER, true);
+	}
+}
+
 /* Only capture shows this stream of a llama-server, which has stalled. */
 static void
 a_captured_stream_needs_a_failed_canary(void)
@@ -531,6 +556,8 @@ static const struct suite_test tests[] = {
 	    a_captured_stream_needs_a_failed_canary },
 	{ "a lost slot is found among several models",
 	    a_lost_slot_is_found_among_several_models },
+	{ "a client that stops reading is no hang",
+	    a_client_that_stops_reading_is_no_hang },
 	{ "a client that gives up prompts one canary for each model",
 	    a_client_that_gives_up_prompts_one_canary_for_each_model },
 };
