@@ -18,6 +18,8 @@ struct truncation {
 	bool		requested;	/* num_ctx has set the context size */
 	bool		guessed;	/* the context may be smaller */
 	bool		happened;
+	/* The router has measured the prompt for its current attempt. */
+	bool		is_current;
 };
 
 /*

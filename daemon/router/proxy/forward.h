@@ -275,10 +275,12 @@ void	forward_probe_end(struct forward *forward);
 void	forward_charge(struct forward *forward, bool complete);
 
 /*
- * forward_measure.c: measure the prompt of a request to Ollama before its body
- * is freed, and record whether the request has changed the context size.
+ * forward_measure.c: measure the prompt of a request to Ollama, at most once in
+ * each attempt, and before its body is freed.
  */
 void	forward_measure_prompt(struct forward *forward);
+/* Complete that when the response starts, and record a change of context. */
+void	forward_record_prompt(struct forward *forward);
 
 /* forward_adapt.c */
 

@@ -439,6 +439,7 @@ forward_send(struct forward *forward)
 	char path[HOSTED_PATH_BYTES];
 
 	forward_reset(forward);
+	request->usage.truncation.is_current = false;
 	log_debug("%s: sending to %s on %s, attempt %u", request->id,
 	    ticket->result.backend, ticket->result.node,
 	    ticket->result.attempts);

@@ -198,6 +198,20 @@ forward_record_shape(struct forward *forward)
 	    request_body(request), &request->fields.index);
 }
 
+/* Scan the prompt while the backend is reading it, when no output waits. */
+static void
+on_sent(void *context)
+{
+	struct forward *forward = context;
+
+	/* Only the forward that responds first may measure the request. */
+	if (forward->rival != NULL || forward->is_hedge ||
+	    forward->request->started)
+		return;
+	forward_record_shape(forward);
+	forward_measure_prompt(forward);
+}
+
 static int
 begin_response(struct forward *forward, const char *part, size_t length)
 {
@@ -228,8 +242,7 @@ begin_response(struct forward *forward, const char *part, size_t length)
 	forward->lines = forward->body = forward->attempt_body = NULL;
 	/* From here on, the body is needed only for resuming and redaction. */
 	forward_record_shape(forward);
-	if (forward->kind == SCHEDULE_OLLAMA)
-		forward_measure_prompt(forward);
+	forward_record_prompt(forward);
 	if (forward->resume == NULL && !forward_observes_error(forward))
 		request_free_body(forward->request);
 	if (length > 0)
@@ -725,6 +738,7 @@ on_done(void *context)
 }
 
 const struct upstream_events forward_events = {
+	.sent = on_sent,
 	.near = on_near,
 	.response = { .head = on_head, .part = on_part },
 	.done = on_done,

@@ -233,6 +233,15 @@ make_parts(const struct upstream_request *outgoing, uv_buf_t parts[4])
 }
 
 static void
+report_sent(const struct upstream_request *outgoing)
+{
+	if (outgoing->more != NULL)
+		outgoing->more(outgoing->context);
+	else if (outgoing->events->sent != NULL)
+		outgoing->events->sent(outgoing->context);
+}
+
+static void
 connection_send(struct connection *connection)
 {
 	struct upstream_request *outgoing = connection->outgoing;
@@ -246,8 +255,8 @@ connection_send(struct connection *connection)
 	if (sent < 0)
 		connection_events.failed(&connection->http.stream,
 		    "cannot send the request");
-	else if (sent == 1 && outgoing->more != NULL)
-		outgoing->more(outgoing->context);
+	else if (sent == 1)
+		report_sent(outgoing);
 }
 
 static bool
@@ -422,8 +431,8 @@ on_sent(struct stream *stream)
 	const struct connection *connection = (const struct connection *)stream;
 	const struct upstream_request *outgoing = connection->outgoing;
 
-	if (outgoing != NULL && outgoing->more != NULL)
-		outgoing->more(outgoing->context);
+	if (outgoing != NULL)
+		report_sent(outgoing);
 }
 
 static void

@@ -46,6 +46,11 @@ struct connection;
 struct worker;
 
 struct upstream_events {
+	/*
+	 * Optional; called when the whole request has been sent, possibly from
+	 * upstream_start().  It must not end the request.
+	 */
+	void	(*sent)(void *context);
 	/* Optional; called just before the first bytes are parsed. */
 	void	(*near)(void *context);
 	struct http_response_events	response;
@@ -76,7 +81,7 @@ struct upstream_options {
 };
 
 /*
- * Start a request.  Returns NULL if it fails at once.  No callback is called
+ * Start a request.  Returns NULL if it fails at once.  No result is reported
  * from here.
  */
 struct upstream_request *upstream_start(struct worker *worker,
