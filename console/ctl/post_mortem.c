@@ -64,6 +64,8 @@ struct draft {
 	const char *path;
 	struct episode *episodes;
 	const struct episode *main;	/* may be NULL */
+	uint64_t faults_version, events_version;	/* of the last state */
+	bool	 has_faults;	/* that state had some of this period */
 	int	 error;
 	double	 counters[COUNTS_COUNTER_COUNT];
 	double	 ttft[COUNTS_BUCKETS];
@@ -136,11 +138,16 @@ note_faults(struct draft *draft, const struct flight_image *image)
 	bool is_first = draft->episodes == NULL;
 	struct episode *episode;
 
+	if (!incident_is_edited(image, "fault", &draft->faults_version) &&
+	    !draft->has_faults)
+		return;
+	draft->has_faults = false;
 	INCIDENT_EACH_WITH_DOWN(row, image, fault) {
 		/* Up to thousands of these are listed, and never change. */
 		if (!is_first && row->state == DROVER_FAULT_STATE_CLOSED &&
 		    !is_in_period(draft, row))
 			continue;
+		draft->has_faults = true;
 		episode = episode_record(&draft->episodes, row,
 		    image->moment.wall_ns);
 		if (episode == NULL)
@@ -330,10 +337,17 @@ note_event(struct draft *draft, const struct drover_event *event)
 static void
 note_state(struct draft *draft, const struct flight_image *image)
 {
+	/* A KEY record restarts the count, so add the newest event's time. */
+	uint64_t count = image->event_count, version = count == 0 ? 0 : count +
+	    (uint64_t)image->events[(count - 1) % FLIGHT_EVENTS].time_ns;
+
 	draft->last_ns = image->moment.wall_ns;
 	note_faults(draft, image);
 	note_actions(draft, image);
-	for (size_t i = 0; i < MIN(image->event_count, FLIGHT_EVENTS); i++)
+	if (version == draft->events_version)
+		return;
+	draft->events_version = version;
+	for (size_t i = 0; i < MIN(count, FLIGHT_EVENTS); i++)
 		note_event(draft, &image->events[i]);
 }
 

@@ -50,6 +50,17 @@ incident_next(const struct flight_image *image, const char *name,
 	return NULL;
 }
 
+bool
+incident_is_edited(const struct flight_image *image, const char *name,
+    uint64_t *version)
+{
+	const struct flight_table *table = flight_table_get(image, name, 0);
+	uint64_t known = *version;
+
+	*version = image->schema_hash + (table != NULL ? table->edits : 0);
+	return *version != known;
+}
+
 static int
 create_log(struct incident *incident)
 {

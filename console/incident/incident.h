@@ -23,6 +23,10 @@
 const void *incident_next(const struct flight_image *image, const char *table,
 	    const void *row);
 
+/* Return true if a table may have changed since *version, and update that. */
+bool	incident_is_edited(const struct flight_image *image, const char *table,
+	    uint64_t *version);
+
 /* Edit a text of INCIDENT_TEXT_BYTES. "row" is its source row, or NULL. */
 typedef void incident_filter(const char *table, const char *column,
 	    const void *row, char *text);
