@@ -4,9 +4,9 @@
 Usage: large.py DIRECTORY [prompts] [reports]
 
 DIRECTORY has the programs.  "prompts" compares the router with nginx, and
-"reports" compares commands with "rrdtool graph" of one metric.  The output is
-one JSON object for each measurement.  The variable KEEP names a directory that
-keeps the generated state for the next run.
+"reports" compares commands with sqlite3 or "rrdtool graph" of one metric.  The
+output is one JSON object for each measurement.  The variable KEEP names a
+directory that keeps the generated state for the next run.
 """
 import array
 import contextlib
@@ -18,6 +18,7 @@ import os
 import random
 import re
 import resource
+import shlex
 import socket
 import sqlite3
 import statistics
@@ -65,6 +66,16 @@ FEATURES = {
         f"d/api/v1/{path}" for path in (
             "status", "models", "examination", "faults?closed=yes",
             "requests?since=7d", "usage", "report?last=31536000"))}
+
+# sqlite3 does the same work as these commands, with the same rows.
+PEERS = {
+    "-s 7d -l 0": 'sqlite3 -column state/usage.db "SELECT ' + ",".join(
+        f"object->>'{name}'" for name in """id started model state status key
+        backend wait ttft duration tokens program""".split()) +
+    ' FROM requests ORDER BY started"',
+    "backup out --overwrite": """sqlite3 out "ATTACH 'state/usage.db' AS old;
+        CREATE TABLE usage AS SELECT * FROM old.usage;
+        PRAGMA main.integrity_check" """}
 
 
 class Ollama(http.server.BaseHTTPRequestHandler):
@@ -262,7 +273,7 @@ def measure_command(pid, command):
         with contextlib.suppress(FileNotFoundError):
             os.remove("out")
         before = read_total()
-        result = subprocess.run(command.replace("!", "").split(),
+        result = subprocess.run(shlex.split(command.replace("!", "")),
                                 capture_output=True, stdin=subprocess.DEVNULL)
         costs.append(read_total() - before)
         # The status of these two depends on the machine.
@@ -342,7 +353,10 @@ def measure_reports(work, backend):
             "DEF:a=state/rrd/n1/node.rrd:cpu_busy:AVERAGE LINE:a#0072b2"))
         for command in list_commands():
             if cost := measure_command(pid, command):
-                report(command, cost, "ms", "rrdtool", peer)
+                own = next((PEERS[end] for end in PEERS
+                            if command.endswith(end)), None)
+                report(command, cost, "ms", "sqlite3" if own else "rrdtool",
+                       measure_command(pid, own) if own else peer)
         packed, plain = (len(send(port, "/metrics", headers={
             "Accept-Encoding": name})) / 1000 for name in ("gzip", "identity"))
         report("metrics", packed, "KB", "uncompressed", plain)
@@ -355,13 +369,15 @@ def main():
     programs = os.path.abspath(sys.argv[1])
     os.environ["PATH"] = (f"{programs}:{programs}/../bench:"
                           f"{os.environ['PATH']}:/usr/sbin")
+    start = os.getcwd()
     random.seed(1)
     backend = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Ollama)
     backend.handle_error = lambda *_: None
     threading.Thread(target=backend.serve_forever, daemon=True).start()
     for part in sys.argv[2:] or parts:
         with tempfile.TemporaryDirectory() as work:
-            work = os.path.abspath(os.environ.get("KEEP", work))
+            work = os.path.join(start, os.environ.get("KEEP", work), part)
+            os.makedirs(work, exist_ok=True)
             os.chdir(work)
             parts[part](work, backend.server_port)
 
