@@ -7,6 +7,7 @@
 #include "answer.h"
 #include "help.h"
 #include "lib/json_get.h"
+#include "lib/json_load.h"
 #include "lib/str.h"
 #include "lib/version.h"
 #include "list.h"
@@ -54,8 +55,7 @@ act_status(const struct ctl_options *options,
 
 	*document = NULL;
 	if (strcmp(response->type, "application/json") == 0)
-		*document = json_loadb(response->body, response->length, 0,
-		    NULL);
+		*document = json_load_text(response->body, response->length);
 	reply = json_object_get(*document, "reply");
 	number = json_object_get(reply, "number");
 	if (json_is_integer(number)) {
