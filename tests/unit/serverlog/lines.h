@@ -29,6 +29,8 @@
 
 #define ALONE	MESSAGE("INFO", "sched.go", "\"loaded runners\" count=1")
 #define CANCEL(task)	"srv stop: cancel task, id_task = " #task "\n"
+#define PROMPT(task, tokens)	SLOT(task, "new prompt, n_ctx_slot = 4096, " \
+	"n_keep = 4, task.n_tokens = " #tokens)
 
 /* Parse a log that is a file.  Returns the number of its requests. */
 static inline size_t
