@@ -15,7 +15,6 @@
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "process/log.h"
-#include "replica/fit.h"
 #include "rules/drains.h"
 #include "rules/raft_role.h"
 #include "rules/strategy.h"
@@ -275,47 +274,6 @@ add_impact(struct core *core, const struct entry *entry,
 		json_object_set_new(body, "impact", impact);
 }
 
-static const void *
-next_published_row(const void *tables, enum drover_core_table table,
-    size_t *cursor)
-{
-	return table_image_next((const struct table_image *)tables + table,
-	    cursor);
-}
-
-/* Say whether the model that a plan loads or downloads is likely to fit. */
-static void
-add_fit(struct core *core, const struct row_plan *plan, json_t *body)
-{
-	struct fit_query query = { .model = plan->device,
-		.next_row = next_published_row,
-		.tables = core->publisher.tables };
-	char target[TARGET_BYTES];
-	json_t *evicted;
-	struct model_fit fit;
-	size_t slot = 0;
-
-	do {
-		query.backend = table_image_next(PUBLISHED(core, BACKEND),
-		    &slot);
-		if (query.backend == NULL)
-			return;
-		target_of_backend(target, query.backend->node,
-		    query.backend->name);
-	} while (strcmp(target, plan->target) != 0);
-	query.evicts = backend_traits(query.backend->kind)->manages_models;
-	fit_estimate(&fit, &query);
-	evicted = json_array();
-	for (size_t i = 0; i < fit.evicted_count; i++)
-		json_array_append_new(evicted,
-		    json_string(fit.evicted[i]->name));
-	json_object_set_new(body, "fit", json_pack(
-	    "{s:s, s:o?, s:o?, s:o, s:s}",
-	    "verdict", fit_verdict_word(fit.verdict),
-	    "needed", json_real(fit.needed), "free", json_real(fit.free),
-	    "evicts", evicted, "text", fit.text));
-}
-
 /* Check that the target and the other servers of its models report slots. */
 static bool
 are_slots_known(struct core *core, const struct row_plan *plan)
@@ -402,7 +360,8 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 		add_impact(core, entry, &plan, body);
 	if (body != NULL && (entry->kind == ENTRY_MODEL_LOAD ||
 	    entry->kind == ENTRY_MODEL_PULL || entry->kind == ENTRY_MODEL_COPY))
-		add_fit(core, &plan.plan, body);
+		card_add_fit(&core->services, plan.plan.target,
+		    plan.plan.device, body);
 	free(models);
 	return body;
 }
