@@ -8,6 +8,6 @@ if(DROVER_TESTS)
 	target_compile_definitions(drover-lib PRIVATE DROVER_TESTS)
 endif()
 
-# JSON input and output, which also need jansson.
-add_library(drover-json STATIC json_load.c json_writer.c)
+# JSON output, which also needs jansson.
+add_library(drover-json STATIC json_writer.c)
 target_link_libraries(drover-json PUBLIC drover-lib PkgConfig::JANSSON m)

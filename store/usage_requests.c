@@ -3,7 +3,6 @@
 #include <sqlite3.h>
 
 #include "lib/json_get.h"
-#include "lib/json_load.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "store/request_batch.h"
@@ -122,8 +121,7 @@ read_rows(sqlite3_stmt *select, struct request_list *list)
 
 	while ((status = sqlite3_step(select)) == SQLITE_ROW) {
 		text = (const char *)sqlite3_column_text(select, 0);
-		object = text == NULL ? NULL : json_load_text(text,
-		    (size_t)sqlite3_column_bytes(select, 0));
+		object = text == NULL ? NULL : json_loads(text, 0, NULL);
 		if ((item = request_list_add(list, object)) != NULL)
 			item->skipped = sqlite3_column_int64(select, 1);
 		json_decref(object);

@@ -7,7 +7,6 @@
 #include "answer.h"
 #include "help.h"
 #include "lib/json_get.h"
-#include "lib/json_load.h"
 #include "lib/str.h"
 #include "lib/version.h"
 #include "list.h"
@@ -55,7 +54,8 @@ act_status(const struct ctl_options *options,
 
 	*document = NULL;
 	if (strcmp(response->type, "application/json") == 0)
-		*document = json_load_text(response->body, response->length);
+		*document = json_loadb(response->body, response->length, 0,
+		    NULL);
 	reply = json_object_get(*document, "reply");
 	number = json_object_get(reply, "number");
 	if (json_is_integer(number)) {

@@ -7,7 +7,6 @@
 #include <jansson.h>
 
 #include "../suite.h"
-#include "lib/json_load.h"
 #include "lib/json_writer.h"
 
 static json_t *
@@ -112,40 +111,7 @@ each_character_reads_back_at_any_position(void)
 		}
 }
 
-static void
-expect_same_load(const char *text, size_t length)
-{
-	json_t *ours = json_load_text(text, length);
-	json_t *theirs = json_loadb(text, length, 0, NULL);
-
-	CU_ASSERT_TRUE(ours == theirs || json_equal(ours, theirs));
-	json_decref(ours);
-	json_decref(theirs);
-}
-
-/* Cut the text at each position, and replace each byte with every other. */
-static void
-loading_agrees_with_jansson(void)
-{
-	char text[] = "{\"a\":[0,10,-3,12.0,1.5e2,9223372036854775807,null],"
-	    " \"b\":{\"c\":\"\",\"d\":\"x\\n\u00e9\",\"f\":true,"
-	    "\"c\":9007199254740993.0},\"g\":7,"
-	    "\"e\":[[{}],\"plain text of some length\"]}";
-
-	for (size_t at = 0; at < sizeof(text); at++) {
-		const char kept = text[at];
-
-		expect_same_load(text, at);
-		for (int byte = 0; byte < 256; byte++) {
-			text[at] = (char)byte;
-			expect_same_load(text, sizeof(text) - 1);
-		}
-		text[at] = kept;
-	}
-}
-
 static const struct suite_test tests[] = {
-	{ "loading agrees with jansson", loading_agrees_with_jansson },
 	{ "reals read back", reals_read_back },
 	{ "integers read back", integers_read_back },
 	{ "strings are ASCII and read back",
