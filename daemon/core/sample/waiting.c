@@ -401,19 +401,31 @@ is_engine_asked(const struct waiting_input *input, const char *model)
 	return false;
 }
 
+/* A socket does not name its model, so it must explain the whole server. */
+static bool
+awaits_only_readers(struct backend_waiting *waiting, size_t task_count,
+    size_t blocked)
+{
+	size_t logged = 0;
+
+	for (size_t i = 0; i < task_count; i++)
+		logged += find_model(waiting,
+		    waiting->tasks[i].name)->logged.requests;
+	return blocked > 0 && blocked >= logged;
+}
+
 /*
- * Add the direct requests that the log shows to the task of their model, unless
- * they may all be waiting for their own clients to read.
+ * Add the direct requests that the log shows to the task of their model.
  * Returns true if the log may have affected the task's output or allowance.
  */
 static bool
 add_logged(struct backend_waiting *waiting, const struct waiting_input *input,
-    struct hang_task *task, bool has_unknown_prompt)
+    struct hang_task *task, bool has_unknown_prompt, bool is_blocked)
 {
 	const struct logged_work *work =
 	    &find_model(waiting, task->name)->logged;
 
-	if (work->requests <= input->clients->blocked ||
+	if (work->requests == 0 || is_blocked ||
 	    !is_engine_asked(input, task->name)) {
 		/* A request may be queued behind one of unknown length. */
 		if (has_unknown_prompt)
@@ -467,9 +479,11 @@ describe_requests(struct backend_waiting *waiting,
 		count = keep_loaded(waiting, status, input->now_ns, row);
 	else
 		any = merge_tasks(waiting, status, input->now_ns);
+	row->direct_blocked = awaits_only_readers(waiting, count,
+	    input->clients->blocked);
 	for (i = 0; i < count; i++)
 		uses_log |= add_logged(waiting, input, &waiting->tasks[i],
-		    direct > 0);
+		    direct > 0, row->direct_blocked);
 	any.requests += (unsigned int)direct;
 	/* NaN also tells the detector not to trust a logged prompt length. */
 	if (direct > 0 || uses_log)
@@ -498,7 +512,6 @@ waiting_sample(struct backend_waiting *waiting,
 		.several_loaded =
 		    status->value[BACKEND_METRIC_models_loaded] > 1,
 		.direct_output = input->clients->answered > 0,
-		.direct_blocked = input->clients->blocked > 0,
 		.processes = { .engines = report->engines,
 			.count = report->engine_count,
 			.identified = report->identified,

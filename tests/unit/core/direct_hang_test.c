@@ -37,6 +37,8 @@ static struct world {
 	bool			spins, has_lost_slot, is_captured;
 	/* The client does not read, and another may wait for the same slot. */
 	bool			is_unread, has_second_client;
+	/* A logged task of models[0], unless its ID is 0. */
+	struct request_report	other;
 	/* The runner's time on a CPU, and waiting for one, in each second. */
 	double			running_s, waiting_s;
 	int			canary_s;	/* its start, or 0 */
@@ -221,6 +223,9 @@ run(int seconds)
 		world.task.stage = REQUEST_STARTED;
 		if (world.is_logged)
 			sources_add_task(&world.records, &world.task);
+		world.other.ended_ns = now_ns();
+		if (world.other.id != 0)
+			sources_add_task(&world.records, &world.other);
 		if (world.is_captured)
 			sources_add_captured_running(&world.records,
 			    &world.task);
@@ -480,6 +485,22 @@ a_client_that_stops_reading_is_no_hang(void)
 	}
 }
 
+static void
+a_blocked_client_excuses_only_one_model(void)
+{
+	begin(TWO_LOADED, 200, 20);
+	CU_ASSERT_TRUE(serve(20, 30));
+	ask(20, 5000);
+	CU_ASSERT_EQUAL(run(10), NEVER);
+	/* Both streams stall, and only one client has stopped reading. */
+	world.other = world.task;
+	world.other.id++;
+	model_name_shorten(world.other.model, "a");
+	world.report.engines[1].requests = 1;
+	world.is_unread = true;
+	CU_ASSERT(run(120) != NEVER);
+}
+
 /* Only capture shows this stream of a llama-server, which has stalled. */
 static void
 a_captured_stream_needs_a_failed_canary(void)
@@ -558,6 +579,8 @@ static const struct suite_test tests[] = {
 	    a_lost_slot_is_found_among_several_models },
 	{ "a client that stops reading is no hang",
 	    a_client_that_stops_reading_is_no_hang },
+	{ "a blocked client excuses only one model",
+	    a_blocked_client_excuses_only_one_model },
 	{ "a client that gives up prompts one canary for each model",
 	    a_client_that_gives_up_prompts_one_canary_for_each_model },
 };
