@@ -208,7 +208,6 @@ on_sent(void *context)
 	if (forward->rival != NULL || forward->is_hedge ||
 	    forward->request->started)
 		return;
-	forward_record_shape(forward);
 	forward_measure_prompt(forward);
 }
 
