@@ -96,7 +96,7 @@ observe_lost_worker(const struct finding_subject *subject,
 	found->cause = DIAGNOSIS_WORKER;
 	found->weight = CLUE_CERTAIN;
 	found->restart_is_useless = groups_lack_node(subject->core,
-	    subject->status->name);
+	    subject->status->name, subject->worker);
 	COPY(found->explanation, subject->text);
 	if (found->restart_is_useless)
 		COPY(found->advice, "the nodes of all its workers must be up "

@@ -38,10 +38,17 @@ lacks_node(const struct core_services *core, const char *workers, bool is_down)
 }
 
 bool
-groups_lack_node(const struct core_services *core, const char *backend)
+groups_lack_node(const struct core_services *core, const char *backend,
+    const char *worker)
 {
 	const struct config_backend_entry *entry = core->config->backends;
+	const struct drover_node_row *node;
+	bool is_known = false;
 
+	TABLE_IMAGE_EACH(node, CORE_TABLE(core, NODE))
+		is_known |= strcmp(node->name, worker) == 0;
+	if (!is_known)
+		return true;
 	for (size_t i = 0; i < core->config->backend_count; i++, entry++)
 		if (strcmp(entry->name, backend) == 0)
 			return lacks_node(core, entry->spread, true);

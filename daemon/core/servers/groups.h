@@ -10,8 +10,12 @@
  * Call this before the detectors run.
  */
 void	groups_excuse_backends(const struct core_services *core);
-/* Return true if a worker's node is absent, or has only just returned. */
-bool	groups_lack_node(const struct core_services *core, const char *backend);
+/*
+ * Return true if the failed worker is no node of the cluster, or if any
+ * worker's node is absent or has only just returned.
+ */
+bool	groups_lack_node(const struct core_services *core, const char *backend,
+	    const char *worker);
 /* After the detectors, name the failed worker in a group's crash. */
 void	groups_explain_crashes(const struct core_services *core);
 /*
