@@ -237,7 +237,7 @@ judge_memory(struct model_fit *fit, const struct fit_facts *facts,
 	ADD_TEXT(fit, ": it needs about %s, %s, and %s has %s of %s memory "
 	    "free", BYTES(fit->needed), facts->basis, query->backend->node,
 	    BYTES(fit->free), facts->gpus > 0 ? "GPU" : "main");
-	if (fit->verdict == FIT_TIGHT ||
+	if ((fit->verdict == FIT_TIGHT && fit->needed <= freed) ||
 	    (!has_space && fit->needed <= fit->free))
 		ADD_TEXT(fit, ", but a server may leave up to %s unused",
 		    BYTES(facts->margin));
