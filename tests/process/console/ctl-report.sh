@@ -25,9 +25,9 @@ generate() {
 	    fail "a request failed"
 }
 
-output_has 'likely to fit' ctl n1 load n2/lost big --preview ||
+output_has 'is likely to fit' ctl n1 load n2/lost big --preview ||
     fail "the preview of a load has no estimate"
-output_has '^Next load .*likely to fit' ctl n1 model show big ||
+output_has '^Next load .*is likely to fit' ctl n1 model show big ||
     fail "the card of a model has no estimate"
 output_has 'counts as one' ctl n1 load n2/lost big --preview ||
     fail "guessed slots are shown as a fact"

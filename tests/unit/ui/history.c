@@ -502,7 +502,7 @@ running_response_gives_present_speed(void)
 	open_history(MACHINE_BUSY, 40 * HOUR, 80, 24);
 	CU_ASSERT_EQUAL(load(usage), 2);
 	SHOWS("now 62 tok/s");
-	LACKS("last 60 tok/s");
+	LACKS("last ~60 tok/s");
 	stage_close(&stage);
 }
 
