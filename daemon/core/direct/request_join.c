@@ -73,7 +73,6 @@ add_captured(struct request_join *join, const struct join_input *input,
 	item->is_excluded = report->is_wrong_path || report->is_unlisted;
 	if (running == NULL)
 		return;
-	item->was_listed = true;
 	report->task_id = running->task_id;
 	report->is_concurrent = running->is_concurrent;
 	if (running->progress.phase == REPORT_LOADING &&
@@ -586,10 +585,6 @@ report_ended(struct request_join *join, const struct join_input *input)
 			    awaits_task(&join->ended, item, input);
 			if (!is_port_held)
 				report_captured(join, input, item);
-			/* The request must not vanish from the screens. */
-			else if (item->was_listed)
-				sources_add_captured_held(input->records,
-				    &item->entry.record);
 			item->is_done = !is_port_held;
 		} else if (input->log == NULL ||
 		    (item->entry.is_marked && !pair_is_task(item))) {

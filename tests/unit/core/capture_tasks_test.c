@@ -307,8 +307,9 @@ only_a_load_counts_as_loading(void)
 }
 
 static void
-a_held_request_stops_advancing(void)
+a_held_request_is_not_running(void)
 {
+	char id[sizeof(counts.requests[0].id)];
 	struct request_report request;
 
 	start(SERVER_LOG_FOLLOWED);
@@ -317,13 +318,15 @@ a_held_request_stops_advancing(void)
 	request.speed = 25;
 	send_entry(&request, true);
 	advance(1);
+	CU_ASSERT_FATAL(counts.running_count == 1);
+	COPY(id, counts.running[0].row.id);
 	request.ended_ns = WALL_NS + 100 * NS_PER_MS;
 	send_entry(&request, false);
 	advance(2);
-	CU_ASSERT_FATAL(counts.running_count == 1);
-	CU_ASSERT_EQUAL(counts.running[0].row.duration, 3000);
-	CU_ASSERT(isnan(counts.running[0].progress.speed));
-	CU_ASSERT_PTR_NOT_NULL(strstr(counts.running[0].row.why, "has ended"));
+	CU_ASSERT(counts.running_count == 0 && ended[SOURCE_CAPTURE] == 0);
+	/* It keeps its ID, and its tokens are counted once. */
+	CU_ASSERT(has_counted(1));
+	CU_ASSERT_STRING_EQUAL(counts.requests[0].id, id);
 	finish();
 }
 
@@ -367,7 +370,7 @@ static const struct suite_test tests[] = {
 	{ "progress needs a single owner", progress_needs_a_single_owner },
 	{ "only a task can stall", only_a_task_can_stall },
 	{ "only a load counts as loading", only_a_load_counts_as_loading },
-	{ "a held request stops advancing", a_held_request_stops_advancing },
+	{ "a held request is not running", a_held_request_is_not_running },
 	{ "a possible wait is admitted", a_possible_wait_is_admitted },
 };
 
