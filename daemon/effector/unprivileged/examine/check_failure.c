@@ -101,8 +101,7 @@ explain_stopped_unit(struct examination *exam)
 		advise_systemctl(clue, &exam->owner, "enable --now");
 		return;
 	}
-	APPEND(clue->text, "%s was stopped through systemd, and has not been "
-	    "started again", exam->subject);
+	APPEND(clue->text, "%s was stopped through systemd", exam->subject);
 	APPEND(clue->summary, "%s was stopped through systemd", exam->subject);
 	advise_systemctl(clue, &exam->owner, "start");
 }

@@ -222,8 +222,8 @@ stopped_unit(void)
 static void
 the_state_of_the_owner_is_a_clue(void)
 {
-	BASELINE_TEXT("u was stopped through systemd, and has not been started "
-	    "again|run systemctl start u", stopped_unit, owner_clue);
+	BASELINE_TEXT("u was stopped through systemd|"
+	    "run systemctl start u", stopped_unit, owner_clue);
 	VARY_TEXT("", exam.server = getpid());
 	VARY_TEXT("", exam.exit.count = 1);
 	VARY_TEXT("", exam.message[0] = 'x');

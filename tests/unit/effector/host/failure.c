@@ -60,7 +60,7 @@ owner_explains_absent_server(void)
 		    "unit file is invalid", "run systemctl status s.service") },
 		{ .unit = "{'LoadState':'loaded'}", .state = STOPPED,
 		    .clue = CLUE(STOPPED, LIKELY, false, 0, "s.service was "
-		    "stopped through systemd, and has not been started again",
+		    "stopped through systemd",
 		    "run systemctl start s.service") },
 		{ .unit = "{}", .state = STARTING },
 		{ .unit = "{}", .state = STOPPED, .exit.count = 1 },
