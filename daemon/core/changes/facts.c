@@ -151,7 +151,8 @@ add_difference(struct facts *facts, struct drover_difference_row *new)
 	facts->differences[facts->count++] = *new;
 	facts->has_changed = true;
 	if (facts->sink == NULL || backend == NULL ||
-	    new->weight < FACT_WEIGHT_MARKED)
+	    (new->weight < FACT_WEIGHT_MARKED &&
+	    strcmp(new->fact, kinds[FACT_OTHER].name) != 0))
 		return;
 	str_fmt(object, sizeof(object), "backend%s", backend);
 	event_emit(facts->sink, EVENT_SERVER_CHANGED, object, "%s", new->text);

@@ -230,6 +230,15 @@ three_requests_make_a_difference(void)
 }
 
 static void
+every_setting_is_marked(void)
+{
+	begin();
+	facts_note_change(&facts, FACT_SETTING, "n1/one", "A was added", 0);
+	facts_note_change(&facts, FACT_OTHER, "n1/one", "B was added", 0);
+	CU_ASSERT_EQUAL(marks, 2);
+}
+
+static void
 passing_choice_is_withdrawn(void)
 {
 	begin();
@@ -469,6 +478,7 @@ options_of_runners_are_compared(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "every setting is marked", every_setting_is_marked },
 	{ "a saturated CPU is listed while it lasts",
 	    a_saturated_cpu_is_listed_while_it_lasts },
 	{ "a passing choice is withdrawn", passing_choice_is_withdrawn },
