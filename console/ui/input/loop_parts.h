@@ -88,6 +88,8 @@ void	loop_apply_history(struct loop *loop);
 /* Load the finished requests in the same way (loop_requests.c). */
 void	loop_load_requests(struct loop *loop, bool wait);
 void	loop_apply_requests(struct loop *loop);
+/* Return what a response with requests omits, or NULL if it is complete. */
+const char *loop_describe_gap(const struct ui_data *data, const json_t *body);
 
 /*
  * Request the capacity forecast if the Capacity screen is displayed and has no

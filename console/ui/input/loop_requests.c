@@ -144,9 +144,23 @@ loop_load_requests(struct loop *loop, bool wait)
 	}
 }
 
+const char *
+loop_describe_gap(const struct ui_data *data, const json_t *body)
+{
+	if (!json_is_array(json_object_get(body, "requests")))
+		return "droverd did not provide the requests";
+	/* A node also lists itself, as while its database lags behind. */
+	if (json_array_size(json_object_get(body, "missing")) > 0)
+		return data_has_others(data) ?
+		    "the requests of some nodes are missing" :
+		    "some requests may be missing";
+	return json_get_flag(body, "more") ?
+	    "earlier requests are omitted; choose a shorter period" : NULL;
+}
+
 /* Returns false if droverd did not provide the requests. */
 static bool
-add_response(struct request_list *list, const struct async_response *response,
+add_response(struct loop *loop, const struct async_response *response,
     const char **gap)
 {
 	json_t *body = response->fault != CLIENT_OK ? NULL :
@@ -156,12 +170,9 @@ add_response(struct request_list *list, const struct async_response *response,
 	bool is_valid = json_is_array(rows);
 
 	for (size_t i = 0; i < json_array_size(rows); i++)
-		(void)request_list_add(list, json_array_get(rows, i));
-	*gap = !is_valid ? "droverd did not provide the requests" :
-	    json_array_size(json_object_get(body, "missing")) > 0 ?
-	    "the requests of some nodes are missing" :
-	    json_get_flag(body, "more") ? "earlier requests are omitted; "
-	    "choose a shorter period" : NULL;
+		(void)request_list_add(&loop->requests.received,
+		    json_array_get(rows, i));
+	*gap = loop_describe_gap(&loop->data, body);
 	json_decref(body);
 	return is_valid;
 }
@@ -174,8 +185,7 @@ loop_apply_requests(struct loop *loop)
 	const char *gap;
 
 	while (async_client_receive(loader->client, &response)) {
-		loader->is_loaded &= add_response(&loader->received, &response,
-		    &gap);
+		loader->is_loaded &= add_response(loop, &response, &gap);
 		if (loader->period[0] != '\0')
 			loop->ui->timeline.requests_gap = gap;
 		response_release(&response.response);

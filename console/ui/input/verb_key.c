@@ -146,8 +146,8 @@ find_offered(const struct ui *ui, const struct ui_data *data, enum verb_id verb)
 
 /*
  * Handle a decision without a selected plan.  Returns the plan that the screen
- * offers, or the only one that waits.  Otherwise, shows the candidates and
- * returns NULL.
+ * offers, or else the latest for a rollback, or the only one that waits.
+ * Otherwise, shows the candidates and returns NULL.
  */
 static const struct drover_plan_row *
 find_plan(struct ui *ui, const struct ui_data *data, enum verb_id verb)
@@ -162,11 +162,15 @@ find_plan(struct ui *ui, const struct ui_data *data, enum verb_id verb)
 		    count > 0 ? "; press S for the waiting plans" : "");
 		return NULL;
 	}
-	if (verb == VERB_ROLLBACK && ui->screen != SCREEN_PLANS) {
-		ui_show(ui, SCREEN_PROBLEMS);
-		ui_say(ui, false, "to undo a repair, select its problem and "
-		    "press R; S lists all plans");
-		return NULL;
+	if (verb == VERB_ROLLBACK && ui->screen != SCREEN_PLANS &&
+	    ui->screen != SCREEN_PLAN) {
+		ROW_EACH(row, data, plan)
+			if (row->started > (only != NULL ? only->started : 0))
+				only = row;
+		if (only == NULL)
+			ui_say(ui, true, "%s", quorum_none(data,
+			    "there is nothing to undo"));
+		return only;
 	}
 	if (ui->screen == SCREEN_PLANS || count == 0) {
 		ui_say(ui, true, "%s", count > 0 || verb == VERB_ROLLBACK ?
@@ -246,6 +250,17 @@ decide_on_several(struct ui *ui, const struct selection *here,
 	return true;
 }
 
+/* Return the verb that precedes the name of a plan's state. */
+static const char *
+choose_auxiliary(const struct drover_plan_row *plan)
+{
+	if (plan_goes_on(plan))
+		return "is";
+	return plan->state == DROVER_PLAN_STATE_SUCCEEDED ||
+	    plan->state == DROVER_PLAN_STATE_FAILED ||
+	    plan->state == DROVER_PLAN_STATE_EXPIRED ? "has" : "was";
+}
+
 /*
  * Act on the marked plans, the selected plan or group, or the plan that waits
  * for the selected object.
@@ -274,8 +289,9 @@ act_on_plan(struct ui *ui, const struct ui_data *data,
 		return;
 	if (!plan_takes(plan, event)) {
 		plan_decision(plan, data->now_ns, state, sizeof(state));
-		ui_say(ui, true, "cannot %s P%lld: it is %s%s%s",
-		    verbs[verb].name, (long long)plan->id, state,
+		ui_say(ui, true, "cannot %s P%lld: it %s %s%s%s",
+		    verbs[verb].name, (long long)plan->id,
+		    choose_auxiliary(plan), state,
 		    plan->end_reason[0] != '\0' ? ": " : "", plan->end_reason);
 		return;
 	}
@@ -490,10 +506,14 @@ free_gpu(struct ui *ui, const struct ui_data *data,
 	char name[160], *arguments[] = {name, NULL};
 	struct verb_call call = {.verb = &verbs[VERB_UNLOAD],
 		.arguments = arguments, .count = 2};
+	bool has_loaded = false;
 
 	if (first == NULL) {
-		ui_say(ui, true, "f needs a GPU with the models of one server; "
-		    "G shows what holds each GPU");
+		ROW_EACH_WITH_DOWN(row, data, model)
+			has_loaded |= copy_is_loaded(row);
+		ui_say(ui, true, "%s; G shows what holds each GPU", has_loaded ?
+		    "f needs a GPU with the models of one server" :
+		    "no model is loaded");
 		return;
 	}
 	str_setf(name, sizeof(name), "%s/%s", first->node, first->backend);

@@ -16,6 +16,7 @@
 /* The direct requests that open a fault have all ended before it. */
 #define DIRECT_LEAD_MS	120000
 #define CLIENTS_MAX	64
+#define NAMES_MAX	3	/* of unavailable models, in one line */
 #define NAME_WIDTH_MAX	28
 
 /* The recent requests of an API key, account or address. */
@@ -358,17 +359,25 @@ void
 fault_affected_add(struct plan_brief *brief, const struct ui_data *data,
     const struct drover_fault_row *fault)
 {
+	const struct model_summary *served = data->serving.models;
 	struct affected_set set;
-	char text[256] = "";
+	char text[256] = "", phrase[192] = "";
+	int count = 0;
 
 	if (!find_set(&set, data, fault))
 		return;
-	for (uint32_t i = 0; i < data->serving.count; i++)
-		if (set.has_model[i] && data->serving.models[i].ready == 0 &&
-		    served_severity(&data->serving.models[i]) >
-		    DROVER_SEVERITY_INFO)
-			str_add(text, sizeof(text), ", %s is unavailable",
-			    data->serving.models[i].name);
+	for (uint32_t i = 0; i < data->serving.count; i++, served++)
+		if (set.has_model[i] && served->ready == 0 &&
+		    (served_is_unavailable(served) ||
+		    served_severity(served) > DROVER_SEVERITY_INFO) &&
+		    ++count <= NAMES_MAX)
+			str_add(phrase, sizeof(phrase), ", %s", served->name);
+	if (count == 1)
+		str_add(text, sizeof(text), "%s is unavailable", phrase);
+	else if (count > 1)
+		str_add(text, sizeof(text), ", %d models are unavailable "
+		    "(%s%s)", count, phrase + 2,
+		    count > NAMES_MAX ? " and others" : "");
 	for (int i = 0; i < set.client_count && set.clients[i].failed > 0; i++)
 		str_add(text, sizeof(text), ", client %s (%d failed)",
 		    set.clients[i].name, set.clients[i].failed);

@@ -276,6 +276,19 @@ a_client_is_not_cut(void)
 }
 
 static void
+a_gap_names_no_nodes(void)
+{
+	json_t *body = json_pack("{s:[], s:[{s:s}]}", "requests", "missing",
+	    "node", "n1");
+
+	begin(MACHINE_IDLE, false);
+	CU_ASSERT_STRING_EQUAL(loop_describe_gap(&stage.data, body),
+	    "some requests may be missing");
+	json_decref(body);
+	stage_close(&stage);
+}
+
+static void
 an_unbound_key_names_its_screen(void)
 {
 	begin(MACHINE_IDLE, false);
@@ -335,6 +348,7 @@ static const struct suite_test tests[] = {
 	{"a late GPU does not inherit the CPU's chart",
 	    a_late_gpu_does_not_inherit_the_cpu_chart},
 	{"a client's name is not truncated", a_client_is_not_cut},
+	{"a gap in the requests names no nodes", a_gap_names_no_nodes},
 	{"an unbound key names its screen", an_unbound_key_names_its_screen},
 	{"a prediction about a server has a metric",
 	    a_prediction_about_a_server_has_a_metric},

@@ -280,9 +280,8 @@ ended_problem_stays_while_it_can_be_undone(void)
 	plan->undoable = DROVER_SUPPORT_NO;
 	stage_type(&stage, "1R");
 	plan->undoable = DROVER_SUPPORT_YES;
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PROBLEMS);
-	SEE("to undo a repair");
-	stage.ui.message.text[0] = '\0';
+	SEE("P12 has made no change that can be undone");
+	stage_type(&stage, "3");
 	settle();
 	SEE("R undo");
 	plan->undoable = DROVER_SUPPORT_NO;
@@ -295,6 +294,58 @@ ended_problem_stays_while_it_can_be_undone(void)
 	plan->ended -= 24 * HOUR_NS;
 	settle();
 	MISS("Ended");
+	close_stage();
+}
+
+static void
+latest_action_can_be_undone(void)
+{
+	open_tab(MACHINE_BROKEN, 80, 24);
+	finish_repair(HOUR_NS);
+	fault->header.generation = 0;
+	plan->fault = plan->id;
+	settle();
+	stage_type(&stage, "1R");
+	CU_ASSERT(take() && has("preview"));
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.title, "rollback P12");
+	close_stage();
+}
+
+static void
+idle_keys_give_the_reason(void)
+{
+	open_tab(MACHINE_IDLE, 80, 24);
+	ROW_EACH(row, &stage.data, model)
+		((struct drover_model_row *)row)->state =
+		    DROVER_MODEL_STATE_STORED;
+	ROW_EACH(row, &stage.data, plan)
+		((struct drover_plan_row *)row)->header.generation = 0;
+	settle();
+	stage_type(&stage, "1f");
+	SEE("no model is loaded");
+	stage_type(&stage, "R");
+	SEE("there is nothing to undo");
+	close_stage();
+	open_tab(MACHINE_BROKEN, 80, 24);
+	finish_repair(HOUR_NS);
+	stage_type(&stage, "S");
+	settle();
+	stage_type(&stage, "a");
+	SEE("cannot approve P12: it has succeeded");
+	close_stage();
+}
+
+static void
+unused_models_are_affected_too(void)
+{
+	open_tab(MACHINE_BROKEN, 80, 24);
+	fault->device[0] = '\0';
+	ROW_EACH(row, &stage.data, backend)
+		((struct drover_backend_row *)row)->state =
+		    DROVER_BACKEND_STATE_DOWN;
+	settle();
+	SEE("3 models affected");
+	SEE("Affected  3 models are unavailable (");
 	close_stage();
 }
 
@@ -509,7 +560,7 @@ an_earlier_repair_is_not_undone_instead(void)
 	model_add(&stage.data, DROVER_TABLE_PLAN, &earlier);
 	settle();
 	stage_type(&stage, "R");
-	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PROBLEMS);
+	SEE("P12 has made no change that can be undone");
 	close_stage();
 }
 
@@ -615,6 +666,9 @@ static const struct suite_test tests[] = {
 	    yes_overrides_only_displayed_warning},
 	{"an ended problem stays while it can be undone",
 	    ended_problem_stays_while_it_can_be_undone},
+	{"the latest action can be undone", latest_action_can_be_undone},
+	{"idle keys give the reason", idle_keys_give_the_reason},
+	{"unused models are affected too", unused_models_are_affected_too},
 	{"a plan without a fault is listed once",
 	    plan_without_fault_is_listed_once},
 	{"a calm tab says what is unknown", calm_tab_says_what_is_unknown},
