@@ -27,6 +27,7 @@ struct fit_facts {
 	double		 file_bytes, disk_free, main_free;
 	double		 margin;	/* free, but perhaps not for models */
 	double		 held;		/* on GPUs, by the server's processes */
+	double		 last;		/* used at its last load here, or 0 */
 	const char	*basis;		/* of the estimate */
 	bool		 is_stored;
 	bool		 has_fitted;	/* on the GPU, at its last load here */
@@ -79,7 +80,10 @@ guess_file_bytes(const char *model)
 	return parameters * (*end == 'b' ? 1e9 : 1e6) * bits / 8;
 }
 
-/* Prefer a measurement to an estimate, and this backend to the others. */
+/*
+ * Prefer the card's estimate, which follows the settings and is corrected by a
+ * comparable load.  Otherwise use a past load, preferably of this backend.
+ */
 static void
 measure_model(struct model_fit *fit, struct fit_facts *facts,
     const struct fit_query *query)
@@ -105,22 +109,21 @@ measure_model(struct model_fit *fit, struct fit_facts *facts,
 		facts->basis = "judging only by its name";
 	}
 	fit->needed = FIT_MEMORY_FACTOR * facts->file_bytes;
-	if (computed > 0) {
-		fit->needed = computed;
-		facts->basis = "judging by its metadata and default context";
-	}
 	EACH(past, query, OFFLOAD) {
-		/* Ollama reports too little for a sliding window. */
 		if (!(past->memory_last > 0) ||
-		    past->memory_last < 0.9 * computed ||
 		    !model_name_same(past->model, query->model))
 			continue;
 		fit->needed = past->memory_last;
-		facts->basis = "as when it was last loaded";
+		facts->basis = "if the settings of its last load still apply";
 		if (is_here(query, past->node, past->backend)) {
+			facts->last = past->memory_last;
 			facts->has_fitted = past->gpu_share_last >= 100;
 			break;
 		}
+	}
+	if (computed > 0) {
+		fit->needed = computed;
+		facts->basis = "judging by its metadata and current settings";
 	}
 }
 
@@ -161,7 +164,7 @@ measure_machine(struct model_fit *fit, struct fit_facts *facts,
 	/* A load proves only that the margin is no more than it has left. */
 	if (facts->has_fitted)
 		facts->margin = fmin(facts->margin,
-		    fmax(gpu_size - fit->needed, 0));
+		    fmax(gpu_size - facts->last, 0));
 }
 
 static bool
@@ -234,8 +237,12 @@ judge_memory(struct model_fit *fit, const struct fit_facts *facts,
 		fit->verdict = FIT_NO;
 		ADD_TEXT(fit, "The model is unlikely to fit");
 	}
-	ADD_TEXT(fit, ": it needs about %s, %s, and %s has %s of %s memory "
-	    "free", BYTES(fit->needed), facts->basis, query->backend->node,
+	ADD_TEXT(fit, ": it needs about %s, %s", BYTES(fit->needed),
+	    facts->basis);
+	/* A client may ask for that load's longer context again. */
+	if (facts->last > 1.1 * fit->needed)
+		ADD_TEXT(fit, " (its last load took %s)", BYTES(facts->last));
+	ADD_TEXT(fit, ", and %s has %s of %s memory free", query->backend->node,
 	    BYTES(fit->free), facts->gpus > 0 ? "GPU" : "main");
 	if ((fit->verdict == FIT_TIGHT && fit->needed <= freed) ||
 	    (!has_space && fit->needed <= fit->free))

@@ -130,6 +130,56 @@ find_card(const struct card_subject *subject)
 	    subject->model->name);
 }
 
+/* Return a measurement with the present settings, whose bytes may be 0. */
+static struct card_measurement
+find_measurement(const struct card_subject *subject,
+    const struct card_setup *setup)
+{
+	const struct backend_model *model = subject->model;
+	const struct model_card *card = find_card(subject);
+	struct card_measurement past = { .bytes = 0 };
+
+	/* Of such a runner's two caches, Ollama counts only the window's. */
+	if (model->layout.window_values > 0)
+		return past;
+	if (model->memory_bytes > 0 && model->context_tokens > 0)
+		return (struct card_measurement){ *setup, model->context_tokens,
+			model->memory_bytes };
+	if (card != NULL)
+		past = card->measured;
+	past.setup.gpu_percent = setup->gpu_percent;
+	if (memcmp(&past.setup, setup, sizeof(*setup)) != 0)
+		past.bytes = 0;
+	return past;
+}
+
+static double
+get_correction(const struct backend_model *model,
+    const struct card_setup *setup, const struct card_measurement *measured,
+    double available)
+{
+	return !(measured->bytes > 0) ? 0 : fmax(measured->bytes -
+	    compute_bytes(model, setup, measured->context_tokens, available),
+	    -model->size_bytes / 2);
+}
+
+/* Return the memory for a context size, corrected by a load, or NaN. */
+static double
+estimate_bytes(const struct card_subject *subject,
+    const struct card_setup *setup, double context)
+{
+	const struct backend_model *model = subject->model;
+	struct card_measurement measured = find_measurement(subject, setup);
+	struct card_gpus gpus = measure_gpus(subject);
+	double available = gpus.count > 0 ? gpus.available :
+	    subject->core->sample->node[NODE_METRIC_memory_available];
+
+	if (context > model->layout.trained_tokens)
+		context = model->layout.trained_tokens;
+	return compute_bytes(model, setup, context, available) +
+	    get_correction(model, setup, &measured, available);
+}
+
 void
 card_fill_row(struct drover_model_row *row, const struct core_services *core,
     const struct backend_model *model)
@@ -148,8 +198,8 @@ card_fill_row(struct drover_model_row *row, const struct core_services *core,
 	subject.entry = backends_get_entry(core->backends,
 	    (size_t)(subject.status - core->backends->statuses));
 	card_read_setup(&setup, &subject);
-	row->memory_needed = compute_bytes(model, &setup,
-	    card_get_default_context(&subject, NULL), 0);
+	row->memory_needed = estimate_bytes(&subject, &setup,
+	    card_get_default_context(&subject, NULL));
 	if (card == NULL || card->period_count == 0)
 		return;
 	last = &card->periods[card->period_count - 1];
@@ -182,29 +232,6 @@ pack_setup(const struct card_setup *setup)
 	    setup->gpu_percent < 0 ? NULL : json_integer(setup->gpu_percent));
 }
 
-/* Return a measurement with the present settings, whose bytes may be 0. */
-static struct card_measurement
-find_measurement(const struct card_subject *subject,
-    const struct card_setup *setup)
-{
-	const struct backend_model *model = subject->model;
-	const struct model_card *card = find_card(subject);
-	struct card_measurement past = { .bytes = 0 };
-
-	/* Of such a runner's two caches, Ollama counts only the window's. */
-	if (model->layout.window_values > 0)
-		return past;
-	if (model->memory_bytes > 0 && model->context_tokens > 0)
-		return (struct card_measurement){ *setup, model->context_tokens,
-			model->memory_bytes };
-	if (card != NULL)
-		past = card->measured;
-	past.setup.gpu_percent = setup->gpu_percent;
-	if (memcmp(&past.setup, setup, sizeof(*setup)) != 0)
-		past.bytes = 0;
-	return past;
-}
-
 static double
 find_longest_context(const struct backend_model *model,
     const struct card_setup *setup, double bytes)
@@ -226,16 +253,13 @@ pack_memory(const struct card_subject *subject, const struct card_setup *setup,
 	double available = gpus.count > 0 ? gpus.available :
 	    subject->core->sample->node[NODE_METRIC_memory_available];
 	double room = gpus.available - (double)gpus.count * FIT_GPU_MARGIN;
-	double trained = model->layout.trained_tokens, offset = 0, last = 0;
+	double trained = model->layout.trained_tokens, last = 0;
+	double offset = get_correction(model, setup, &measured, available);
 	double sizes[] = { 8192, 32768, 131072, context > 0 ? context : 8192 };
 	json_t *list = json_array();
 	bool has_limit = trained > 0 && gpus.count > 0 && isfinite(room) &&
 	    model->size_bytes > 0;
 
-	if (measured.bytes > 0)
-		offset = fmax(measured.bytes - compute_bytes(model, setup,
-		    measured.context_tokens, available),
-		    -model->size_bytes / 2);
 	for (size_t i = 0; model->size_bytes > 0 && i < ARRAY_SIZE(sizes);
 	    i++) {
 		double tokens = fmin(trained, order_select(sizes,
@@ -244,8 +268,8 @@ pack_memory(const struct card_subject *subject, const struct card_setup *setup,
 		if (tokens > last)
 			json_array_append_new(list, json_pack("{s:o?, s:o?}",
 			    "context", pack_amount(last = tokens), "bytes",
-			    pack_amount(offset + compute_bytes(model, setup,
-			    tokens, available))));
+			    pack_amount(estimate_bytes(subject, setup,
+			    tokens))));
 	}
 	return json_pack("{s:s, s:o, s:o?, s:o?, s:o?, s:o?, s:i}", "basis",
 	    json_array_size(list) == 0 ? "files" : !is_current(subject) ||

@@ -567,6 +567,34 @@ the_card_finds_the_longest_context(void)
 	gpus.count = 0;
 }
 
+static bool
+card_and_row_agree(void)
+{
+	struct drover_model_row row = { .backend = "ollama" };
+	char text[64];
+
+	card_fill_row(&row, &core, &models[0]);
+	str_setf(text, sizeof(text), "\"context\":8192,\"bytes\":%.0f}",
+	    row.memory_needed);
+	return card_has(text);
+}
+
+static void
+the_card_gives_one_size_for_a_load(void)
+{
+	begin(0);
+	models[0] = (struct backend_model){ .name = "m", .size_bytes = 1 << 28,
+		.sets_context = true, .context_limit = 8192,
+		.layout = { .full_values = 4096, .trained_tokens = 65536 } };
+	/* With this much memory, Ollama doubles the batch. */
+	sample.node[NODE_METRIC_memory_available] = 0x1p34;
+	CU_ASSERT(card_and_row_agree());
+	models[0].context_tokens = 8192;
+	models[0].memory_bytes = 400 << 20;
+	CU_ASSERT(card_and_row_agree());
+	sample.node[NODE_METRIC_memory_available] = 0;
+}
+
 static void
 the_card_guesses_no_default(void)
 {
@@ -637,6 +665,7 @@ static const struct suite_test tests[] = {
 	TEST(a_shared_load_counts_once),
 	TEST(uncached_turns_and_waits_are_named),
 	TEST(the_card_compares_versions),
+	TEST(the_card_gives_one_size_for_a_load),
 	TEST(the_card_names_reloads_and_cuts),
 	TEST(the_card_counts_unexplained_reloads),
 	TEST(an_unload_after_a_hang_is_no_restart),

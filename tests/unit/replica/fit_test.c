@@ -70,9 +70,14 @@ a_larger_model_evicts_more(void)
 	CU_ASSERT(gives("m", FIT_EVICTS, "9.0 GiB, judging by its metadata"));
 	past.memory_last = 8 * GIB;
 	CU_ASSERT(gives("m", FIT_EVICTS, "9.0 GiB, judging by its metadata"));
-	models[0].memory_needed = 8.5 * GIB;
+	models[0].memory_needed = 8 * GIB;
 	CU_ASSERT(gives("m", FIT_YES, "evict nothing, unless OLLAMA_MAX"));
+	/* The settings have been lowered since the last load. */
 	past.memory_last = 12 * GIB;
+	models[0].memory_needed = 2 * GIB;
+	CU_ASSERT(gives("m", FIT_YES, "2.0 GiB, judging by its metadata and "
+	    "current settings (its last load took 12.0 GiB), and n1"));
+	models[0].memory_needed = NAN;
 	CU_ASSERT(gives("m", FIT_EVICTS, "evict idle."));
 	past.memory_last = 13 * GIB;
 	CU_ASSERT(gives("m", FIT_EVICTS, "evict idle and kept."));
@@ -105,12 +110,13 @@ the_margin_of_a_gpu_is_not_available(void)
 	/* That load may have had the whole GPU to itself. */
 	past.memory_last = 0.2 * GIB;
 	past.gpu_share_last = 100;
-	CU_ASSERT(gives("m", FIT_TIGHT, "as when it was last loaded"));
+	models[0].memory_needed = NAN;
+	CU_ASSERT(gives("m", FIT_TIGHT, "settings of its last load"));
 	gpu.used = 0;
 	past.memory_last = 23.5 * GIB;
-	CU_ASSERT(gives("m", FIT_YES, "as when it was last loaded"));
+	CU_ASSERT(gives("m", FIT_YES, "settings of its last load"));
 	past.gpu_share_last = 90;
-	CU_ASSERT(gives("m", FIT_TIGHT, "as when it was last loaded"));
+	CU_ASSERT(gives("m", FIT_TIGHT, "settings of its last load"));
 }
 
 static void
