@@ -140,7 +140,7 @@ list_usage_note(const json_t *row)
 	    !(requests >= NOTE_REQUESTS && tokens >= NOTE_TOKENS))
 		return NULL;
 	return json_sprintf("sends about %.0fk tokens per request; %.0f%% are "
-	    "known to be cached", tokens / 1000, floor(cached));
+	    "known to be cached", tokens / 1000, cached);
 }
 
 static void
@@ -158,7 +158,7 @@ format_figures(json_t *row, double total_gpu_ms)
 	    STYLE_SHORT), 100 * gpu_ms / total_gpu_ms) : json_null());
 	if (cached >= 0)
 		json_object_set_new(row, "cached_percent",
-		    json_sprintf("%.0f%%", floor(cached)));
+		    json_sprintf("%.0f%%", cached));
 	if (wait_ms >= 0)
 		json_object_set_new(row, "wait_ms", json_string(
 		    value_format_real(text, sizeof(text), wait_ms, UNIT_ms,

@@ -145,6 +145,9 @@ static void
 only_long_uncached_prompts_are_noted(void)
 {
 	CU_ASSERT(has_note(""));
+	CU_ASSERT_PTR_NOT_NULL(strstr(print_on_terminal(200, VERB_USAGE,
+	    "{\"by\":[\"client\"],\"total\":{\"cached_percent\":55.6},"
+	    "\"usage\":[{\"client\":\"a\",\"cached_percent\":55.6}]}"), "56%"));
 	CU_ASSERT_FALSE(has_note(",\"cached_percent\":50"));
 	CU_ASSERT_FALSE(has_note(",\"requests\":4"));
 	CU_ASSERT_FALSE(has_note(",\"requests\":46"));
