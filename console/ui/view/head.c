@@ -569,8 +569,9 @@ draw_serving(const struct ui_data *data, const struct totals *sum,
 		    UNIT_count, "");
 	x = draw_value(grid, x, end, "running ", running, UNIT_count,
 	    data->serving.omits_running ? "+" : "");
-	return has_counts ? x : draw_value(grid, x, end, "first token ",
-	    sum->ttft, UNIT_ms, "");
+	return has_counts ? x : draw_value(grid, x, end,
+	    isnan(data->recent.now[TRAFFIC_ttft_p50]) ? "first token " :
+	    "first token ~", sum->ttft, UNIT_ms, "");
 }
 
 static void

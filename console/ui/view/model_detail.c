@@ -59,8 +59,10 @@ static void
 describe_service(const struct ui_data *data, const struct model_summary *served,
     char text[TEXT_BYTES])
 {
+	struct table_cell median = {.role = ROLE_TEXT};
 	double last_ms;
 
+	cell_quantile(&median, served->ttft_p50);
 	if (served->residence.is_loaded && served->residence.context > 0)
 		add_fact(text, FORMAT_LONG(served->residence.context,
 		    UNIT_code), " tokens of context");
@@ -69,8 +71,7 @@ describe_service(const struct ui_data *data, const struct model_summary *served,
 		    served->slots > 1 ? " requests at a time" :
 		    " request at a time");
 	if (!isnan(served->ttft_p50))
-		add_fact(text, FORMAT_SHORT(served->ttft_p50, UNIT_ms),
-		    " to the first token");
+		add_fact(text, median.made, " to the first token");
 	else if (!isnan(last_ms = model_find_last_ttft(data, served)))
 		add_fact(text, FORMAT_SHORT(last_ms, UNIT_ms),
 		    " to the first token when last measured");

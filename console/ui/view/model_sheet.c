@@ -19,6 +19,15 @@ const struct sign replica_signs[REPLICA_STATES] = {
 	[REPLICA_FAILING] = {"failing", GLYPH_BAD, ROLE_MAJOR},
 };
 
+void
+cell_quantile(struct table_cell *cell, double ms)
+{
+	cell_value(cell, ms, UNIT_ms);
+	if (isfinite(ms))
+		str_fmt(cell->made, sizeof(cell->made), "~%s",
+		    FORMAT_SHORT(ms, UNIT_ms));
+}
+
 /* Show an error count, highlighted while it is increasing. */
 static void
 fill_errors(struct table_cell *cell, double count, double per_s)
@@ -183,16 +192,16 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		    UNIT_per_s);
 		break;
 	case MODEL_TTFT:
-		cell_value(cell, row->ttft_p50, UNIT_ms);
+		cell_quantile(cell, row->ttft_p50);
 		break;
 	case MODEL_TTFT_90:
-		cell_value(cell, row->ttft_p90, UNIT_ms);
+		cell_quantile(cell, row->ttft_p90);
 		break;
 	case MODEL_TPOT:
-		cell_value(cell, row->tpot_p50, UNIT_ms);
+		cell_quantile(cell, row->tpot_p50);
 		break;
 	case MODEL_TPOT_90:
-		cell_value(cell, row->tpot_p90, UNIT_ms);
+		cell_quantile(cell, row->tpot_p90);
 		break;
 	case MODEL_REFUSED:
 		fill_errors(cell, bypass_mask(row->is_bypassed, row->refused),

@@ -7,6 +7,8 @@
 /* model_sheet.c: The rows of replicas fit the columns of the models. */
 extern const struct table_view models_sheet, replica_sheet;
 extern const struct sign replica_signs[REPLICA_STATES];
+/* Show a time from a histogram, with the mark of an estimate. */
+void	cell_quantile(struct table_cell *cell, double ms);
 
 /* model_detail.c: The panel about the selected model. */
 void	model_detail_draw(const struct ui_data *data, const struct ui *ui,

@@ -201,9 +201,9 @@ overview_charts_draw(const struct ui_data *data, struct panel area,
 	}
 	set_now(&charts[0], 0, "", served_mask(total, UNSEEN_TOKENS,
 	    now.tokens), UNIT_per_s, " tok/s");
-	set_now(&charts[1], 0, "p95 ", data->recent.now[TRAFFIC_ttft_p95],
+	set_now(&charts[1], 0, "p95 ~", data->recent.now[TRAFFIC_ttft_p95],
 	    UNIT_ms, "");
-	set_now(&charts[1], 1, " p50 ", data->recent.now[TRAFFIC_ttft_p50],
+	set_now(&charts[1], 1, " p50 ~", data->recent.now[TRAFFIC_ttft_p50],
 	    UNIT_ms, "");
 	set_now(&charts[2], 0, "", served_error_percent(total), UNIT_percent,
 	    "");

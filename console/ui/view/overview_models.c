@@ -222,7 +222,8 @@ draw_counts(const struct model_summary *served,
 static int
 measure_figure(enum figure figure)
 {
-	return figure == FIGURE_GPU ? FIGURE_WIDTH + 2 : FIGURE_WIDTH;
+	return figure == FIGURE_GPU ? FIGURE_WIDTH + 2 :
+	    FIGURE_WIDTH + (figure == FIGURE_TTFT);
 }
 
 /* Draw a figure so that it ends before column x. */
@@ -244,6 +245,8 @@ draw_figure(const struct model_summary *served, enum figure figure,
 	cell_value(&cell, values[figure], units[figure]);
 	if (figure == FIGURE_UP)
 		cell_ready(&cell, served);
+	else if (figure == FIGURE_TTFT)
+		cell_quantile(&cell, values[figure]);
 	else if (figure == FIGURE_GPU)
 		cell_gpu_use(&cell, served->gpu, false);
 	else if (figure == FIGURE_ERRORS && served->errors > 0)

@@ -6,6 +6,7 @@
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
+#include "view/models.h"
 #include "view/table_view.h"
 
 /* Fill a cell with a fraction such as "7/8". */
@@ -279,16 +280,16 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		cell_value(cell, get_rate(data, row, 2), UNIT_per_s);
 		break;
 	case ROUTE_TTFT:
-		cell_value(cell, row->ttft_p50, UNIT_ms);
+		cell_quantile(cell, row->ttft_p50);
 		break;
 	case ROUTE_TTFT_90:
-		cell_value(cell, row->ttft_p90, UNIT_ms);
+		cell_quantile(cell, row->ttft_p90);
 		break;
 	case ROUTE_TPOT:
-		cell_value(cell, row->tpot_p50, UNIT_ms);
+		cell_quantile(cell, row->tpot_p50);
 		break;
 	case ROUTE_TPOT_90:
-		cell_value(cell, row->tpot_p90, UNIT_ms);
+		cell_quantile(cell, row->tpot_p90);
 		break;
 	case ROUTE_GIVEN:
 		cell_value(cell, row->requests, UNIT_count);

@@ -62,7 +62,7 @@ class Screen:
     def check(self, what, shown, low, high=None):
         """Require a figure to lie in a range, apart from its rounding."""
         high = low if high is None else high
-        found = re.fullmatch(r"(\d+(?:\.(\d+))?)(\D*)", shown)
+        found = re.fullmatch(r"~?(\d+(?:\.(\d+))?)(\D*)", shown)
         assert found and found[3] in UNITS, f"{what} is {shown}\n{self.text}"
         unit = UNITS[found[3]]
         slack = unit * 0.5 / 10**len(found[2] or "") * (shown != "0")
