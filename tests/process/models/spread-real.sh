@@ -181,7 +181,8 @@ await 'the processes of n2 to exit' kill_processes "$(<"$work/n2/place")"
 await_alert '^node.down n2' n2
 await 'the group to stop' has n1 backends \
     '.backends | any(.message == "waits for n2: connection refused")'
-has n1 faults '.faults | all(.class != "backend.crash" or .ended > 0)' ||
+has n1 faults '.faults | all(.class != "backend.crash" or
+    (.state | test("cleared|resolved|closed")))' ||
     fail "the group has a fault of its own: $(ctl n1 faults)"
 run_node n2
 end_loss
