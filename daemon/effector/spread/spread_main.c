@@ -36,12 +36,14 @@
 #define PAUSE_FIRST_MS		1000
 /*
  * After the loss of a member, wait longer than a notification's default delay,
- * so that the fault is reported.  A plan can restart the group sooner.
+ * so that the fault is reported.  A plan can restart the group sooner.  A longer
+ * pause would outlast the time that groups.c allows after a node's return.
  */
 #define PAUSE_LOST_MS		20000
-/* Maximum backoff when waiting for a member, and when restarting. */
+/* Maximum backoff when waiting for a member or restarting an RPC server. */
 #define PAUSE_WAITING_MS	5000
-#define PAUSE_STARTING_MS	60000
+/* A run of this length resets the backoff. */
+#define STABLE_MS		60000
 #define HELP_MS			60000
 #define HELP_BYTES		((size_t)256 << 10)
 #define MORE_WORDS_MAX		4
@@ -86,7 +88,7 @@ pause_after(struct keeper *keeper, int64_t begun_ms, int64_t shortest_ms,
 
 	keeper->pause_ms *= 2;
 	if (keeper->pause_ms < shortest_ms ||
-	    now_ms - begun_ms > PAUSE_STARTING_MS)
+	    now_ms - begun_ms > STABLE_MS)
 		keeper->pause_ms = shortest_ms;
 	if (keeper->pause_ms > longest_ms)
 		keeper->pause_ms = longest_ms;
@@ -346,7 +348,7 @@ keep_group(struct keeper *keeper)
 		if (goes_on)
 			pause_after(keeper, begun_ms, started ?
 			    PAUSE_LOST_MS : PAUSE_FIRST_MS, started ?
-			    PAUSE_STARTING_MS : PAUSE_WAITING_MS);
+			    PAUSE_LOST_MS : PAUSE_WAITING_MS);
 	}
 	if (keeper->ends)
 		set_status(keeper, "", "");

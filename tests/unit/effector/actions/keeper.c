@@ -399,7 +399,7 @@ retries_back_off(void)
 	(void)GROUP("", "!", "....1T");
 	CHECK_TEXT(" 1000 2000 4000 5000 5000 4999", scene.pauses);
 	(void)GROUP("", "g", "HeRL.RL.RL.RL.LT");
-	CHECK_TEXT(" 20000 40000 60000 60000 5000", scene.pauses);
+	CHECK_TEXT(" 20000 20000 20000 20000 5000", scene.pauses);
 	(void)MEMBER("", "r", "x.x.zx.xT");
 	CHECK_TEXT(" 1000 2000 4000 5000", scene.pauses);
 	/* Only a run of more than a minute resets the delay. */
