@@ -23,7 +23,7 @@ struct pair_item {
 	struct log_position	 before;	/* the position before it */
 	int64_t			 read_ms, asked_ms;
 	double			 probes;	/* the count at that time */
-	bool			 is_paired, is_done;
+	bool			 was_listed, is_paired, is_done;
 	/* A runner has exited as it ended, or its task has logged no end. */
 	bool			 has_exit, is_cut;
 	bool			 is_unseen;	/* by the port's reader */

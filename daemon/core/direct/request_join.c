@@ -14,6 +14,8 @@
 /* A request from the port, and one from the log, waits at most this long. */
 #define PORT_HOLD_MS	4000
 #define LOG_HOLD_MS	15000
+/* Its row bridges the usual wait, but must not look active for longer. */
+#define LISTED_MS	1500
 /* A reported item is kept this long, because a late task can be its own. */
 #define KEEP_MS		12000
 /* The log is taken to be late for this long after a sign, and after proof. */
@@ -73,6 +75,7 @@ add_captured(struct request_join *join, const struct join_input *input,
 	item->is_excluded = report->is_wrong_path || report->is_unlisted;
 	if (running == NULL)
 		return;
+	item->was_listed = true;
 	report->task_id = running->task_id;
 	report->is_concurrent = running->is_concurrent;
 	if (running->progress.phase == REPORT_LOADING &&
@@ -585,6 +588,10 @@ report_ended(struct request_join *join, const struct join_input *input)
 			    awaits_task(&join->ended, item, input);
 			if (!is_port_held)
 				report_captured(join, input, item);
+			else if (item->was_listed && input->records->now_ms -
+			    item->read_ms < LISTED_MS)
+				sources_add_captured_held(input->records,
+				    &item->entry.record);
 			item->is_done = !is_port_held;
 		} else if (input->log == NULL ||
 		    (item->entry.is_marked && !pair_is_task(item))) {

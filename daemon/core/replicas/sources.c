@@ -338,3 +338,18 @@ sources_add_captured_running(struct replica_records *records,
 	    0) / NS_PER_MS;
 	report_progress(records, report, SOURCE_CAPTURE);
 }
+
+void
+sources_add_captured_held(struct replica_records *records,
+    const struct request_report *captured)
+{
+	struct request_report report = *captured;
+
+	report.is_read = true;
+	report.ended_ns = records->now_ns;
+	report.status = 0;
+	report.speed = NAN;
+	report.progress.phase = REPORT_PHASE_UNKNOWN;
+	report.reason = "the request has ended; waiting for the server's log";
+	report_progress(records, report, SOURCE_CAPTURE);
+}

@@ -42,5 +42,8 @@ void	sources_add_captured(struct replica_records *records,
 	    const struct request_report *captured);
 void	sources_add_captured_running(struct replica_records *records,
 	    const struct request_report *captured);
+/* Keep listing a request that has ended, but whose task is awaited. */
+void	sources_add_captured_held(struct replica_records *records,
+	    const struct request_report *captured);
 
 #endif

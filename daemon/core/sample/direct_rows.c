@@ -287,7 +287,10 @@ direct_rows_describe_running(const struct direct_counts *counts,
 	running->id = report->id;
 	running->behind_id = report->progress.behind_id;
 	describe_progress(&running->progress, row, report, is_silent);
-	explain_progress(row, &running->progress, is_silent);
+	if (report->reason != NULL)
+		COPY(row->why, report->reason);
+	else
+		explain_progress(row, &running->progress, is_silent);
 }
 
 void

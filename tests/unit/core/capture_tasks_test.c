@@ -307,7 +307,7 @@ only_a_load_counts_as_loading(void)
 }
 
 static void
-a_held_request_is_not_running(void)
+a_held_request_soon_stops(void)
 {
 	char id[sizeof(counts.requests[0].id)];
 	struct request_report request;
@@ -322,6 +322,10 @@ a_held_request_is_not_running(void)
 	COPY(id, counts.running[0].row.id);
 	request.ended_ns = WALL_NS + 100 * NS_PER_MS;
 	send_entry(&request, false);
+	advance(1);
+	CU_ASSERT_FATAL(counts.running_count == 1);
+	CU_ASSERT(isnan(counts.running[0].progress.speed));
+	CU_ASSERT_PTR_NOT_NULL(strstr(counts.running[0].row.why, "has ended"));
 	advance(2);
 	CU_ASSERT(counts.running_count == 0 && ended[SOURCE_CAPTURE] == 0);
 	/* It keeps its ID, and its tokens are counted once. */
@@ -370,7 +374,7 @@ static const struct suite_test tests[] = {
 	{ "progress needs a single owner", progress_needs_a_single_owner },
 	{ "only a task can stall", only_a_task_can_stall },
 	{ "only a load counts as loading", only_a_load_counts_as_loading },
-	{ "a held request is not running", a_held_request_is_not_running },
+	{ "a held request soon stops running", a_held_request_soon_stops },
 	{ "a possible wait is admitted", a_possible_wait_is_admitted },
 };
 
