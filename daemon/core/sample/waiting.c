@@ -401,17 +401,21 @@ is_engine_asked(const struct waiting_input *input, const char *model)
 	return false;
 }
 
-/* A socket does not name its model, so it must explain the whole server. */
+/* A socket names no model, so the blocked ones must explain every stall. */
 static bool
-awaits_only_readers(struct backend_waiting *waiting, size_t task_count,
-    size_t blocked)
+awaits_only_readers(struct backend_waiting *waiting,
+    const struct waiting_input *input, size_t task_count)
 {
-	size_t logged = 0;
+	const struct logged_work *work;
+	size_t stalled = 0;
 
-	for (size_t i = 0; i < task_count; i++)
-		logged += find_model(waiting,
-		    waiting->tasks[i].name)->logged.requests;
-	return blocked > 0 && blocked >= logged;
+	for (size_t i = 0; i < task_count; i++) {
+		work = &find_model(waiting, waiting->tasks[i].name)->logged;
+		if ((double)(input->now_ns - work->advanced_ns) / NS_PER_S >
+		    work->needed_s)
+			stalled += work->requests;
+	}
+	return input->clients->blocked >= MAX(stalled, 1);
 }
 
 /*
@@ -479,8 +483,7 @@ describe_requests(struct backend_waiting *waiting,
 		count = keep_loaded(waiting, status, input->now_ns, row);
 	else
 		any = merge_tasks(waiting, status, input->now_ns);
-	row->direct_blocked = awaits_only_readers(waiting, count,
-	    input->clients->blocked);
+	row->direct_blocked = awaits_only_readers(waiting, input, count);
 	for (i = 0; i < count; i++)
 		uses_log |= add_logged(waiting, input, &waiting->tasks[i],
 		    direct > 0, row->direct_blocked);

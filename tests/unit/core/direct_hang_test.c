@@ -492,12 +492,18 @@ a_blocked_client_excuses_only_one_model(void)
 	CU_ASSERT_TRUE(serve(20, 30));
 	ask(20, 5000);
 	CU_ASSERT_EQUAL(run(10), NEVER);
-	/* Both streams stall, and only one client has stopped reading. */
 	world.other = world.task;
 	world.other.id++;
 	model_name_shorten(world.other.model, "a");
 	world.report.engines[1].requests = 1;
 	world.is_unread = true;
+	for (int i = 0; i < 300; i++) {
+		world.other.advanced_ns = now_ns();
+		world.report.engines[1].cpu_s++;
+		world.report.engines[1].output_bytes += 20;
+		CU_ASSERT_FATAL(run(1) == NEVER);
+	}
+	/* Both streams stall, and only one client has stopped reading. */
 	CU_ASSERT(run(120) != NEVER);
 }
 
