@@ -513,7 +513,7 @@ free_gpu(struct ui *ui, const struct ui_data *data,
 			has_loaded |= copy_is_loaded(row);
 		ui_say(ui, true, "%s; G shows what holds each GPU", has_loaded ?
 		    "f needs a GPU with the models of one server" :
-		    "no model is loaded");
+		    "no model is known to be loaded");
 		return;
 	}
 	str_setf(name, sizeof(name), "%s/%s", first->node, first->backend);

@@ -322,7 +322,7 @@ idle_keys_give_the_reason(void)
 		((struct drover_plan_row *)row)->header.generation = 0;
 	settle();
 	stage_type(&stage, "1f");
-	SEE("no model is loaded");
+	SEE("no model is known to be loaded");
 	stage_type(&stage, "R");
 	SEE("there is nothing to undo");
 	close_stage();
