@@ -36,8 +36,8 @@
 #define PAUSE_FIRST_MS		1000
 /*
  * After the loss of a member, wait longer than a notification's default delay,
- * so that the fault is reported.  A plan can restart the group sooner.  A longer
- * pause would outlast the time that groups.c allows after a node's return.
+ * so that the fault is reported.  A plan can restart the group sooner.  A
+ * longer pause would outlast what groups.c allows after a node's return.
  */
 #define PAUSE_LOST_MS		20000
 /* Maximum backoff when waiting for a member or restarting an RPC server. */
