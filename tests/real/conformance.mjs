@@ -96,10 +96,16 @@ async function inMemory() {
 // A model is unloaded shortly after the response that announces it.
 async function withoutIt() {
 	for (const end = Date.now() + 5000; ; await sleep(50)) {
-		const { models } = await ollama.ps();
-		if (Date.now() > end || !models.some(({ name }) =>
-			name === model + ":latest"))
-			return models;
+		try {
+			const { models } = await ollama.ps();
+			if (Date.now() > end || !models.some(({ name }) =>
+				name === model + ":latest"))
+				return models;
+		} catch (error) {
+			// Ollama 0.24 can panic in /api/ps during an unload.
+			if (Date.now() > end || !(error.status_code >= 500))
+				throw error;
+		}
 	}
 }
 
