@@ -22,7 +22,7 @@
 #include "text/request_routine.h"
 #include "text/request_time.h"
 
-/* An idle server uses less CPU time in a second. */
+/* A server that uses this much CPU time in a second is not idle. */
 #define WORKING_NS	(100 * NS_PER_MS)
 /* The router lists a request for at least this long after its end. */
 #define LISTED_NS	(2 * NS_PER_S)

@@ -161,7 +161,7 @@ measure_machine(struct model_fit *fit, struct fit_facts *facts,
 			facts->held += fmax(process->memory, 0);
 	fit->free = facts->gpus > 0 ? gpu_free : facts->main_free;
 	facts->margin = (double)facts->gpus * FIT_GPU_MARGIN;
-	/* A load proves only that the margin is no more than it has left. */
+	/* If the model has fitted, the margin is at most what it left free. */
 	if (facts->has_fitted)
 		facts->margin = fmin(facts->margin,
 		    fmax(gpu_size - facts->last, 0));

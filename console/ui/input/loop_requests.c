@@ -149,7 +149,7 @@ loop_describe_gap(const struct ui_data *data, const json_t *body)
 {
 	if (!json_is_array(json_object_get(body, "requests")))
 		return "droverd did not provide the requests";
-	/* A node also lists itself, as while its database lags behind. */
+	/* A single node lists itself as missing while its database lags. */
 	if (json_array_size(json_object_get(body, "missing")) > 0)
 		return data_has_others(data) ?
 		    "the requests of some nodes are missing" :

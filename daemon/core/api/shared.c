@@ -569,7 +569,7 @@ send_audit(void *context, bool ran)
 	free(page);
 }
 
-/* A filter that matches few records scans them all, so leave the loop. */
+/* A selective filter scans the whole log, so read it in the thread pool. */
 void
 resource_audit(struct api_exchange *exchange)
 {

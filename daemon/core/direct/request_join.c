@@ -14,7 +14,7 @@
 /* A request from the port, and one from the log, waits at most this long. */
 #define PORT_HOLD_MS	4000
 #define LOG_HOLD_MS	15000
-/* Its row bridges the usual wait, but must not look active for longer. */
+/* An ended request stays listed as running this long while its task is due. */
 #define LISTED_MS	1500
 /* A reported item is kept this long, because a late task can be its own. */
 #define KEEP_MS		12000

@@ -64,7 +64,7 @@ apply_result(struct pair_item *item, enum report_outcome result,
 	request->result = result;
 }
 
-/* The runner's answer was complete by then, so Ollama has rejected it. */
+/* Status 500 after a complete answer means that Ollama has rejected it. */
 static void
 detect_rejection(struct request_report *request, int64_t completed_ns)
 {

@@ -401,7 +401,10 @@ is_engine_asked(const struct waiting_input *input, const char *model)
 	return false;
 }
 
-/* A socket names no model, so the blocked ones must explain every stall. */
+/*
+ * Check whether clients that have stopped reading can explain every stalled
+ * request.  Only the counts are compared, because a socket's model is unknown.
+ */
 static bool
 awaits_only_readers(struct backend_waiting *waiting,
     const struct waiting_input *input, size_t task_count)
