@@ -182,7 +182,12 @@ check_file(struct log_follower *follower, struct part_reader *reader)
 		return false;
 	reader->changed = status.st_ctim;
 	read_name(file, name);
-	follower->is_rotated |= strcmp(name, reader->name) != 0;
+	/*
+	 * Two parts are always the server's own outputs, which it keeps.  A
+	 * pause in reading them could separate a request from its task.
+	 */
+	follower->is_rotated |= follower->input->part_count == 1 &&
+	    strcmp(name, reader->name) != 0;
 	/* A truncated file may already have grown back. */
 	if (status.st_size < position->offset ||
 	    pread(file, last, (size_t)length, position->offset - length) !=
@@ -381,14 +386,6 @@ await_round(const struct log_follower *follower)
 	return files[0].revents == 0;
 }
 
-/* The task of a request may still be on its way through the other output. */
-static bool
-awaits_second(const struct log_follower *follower)
-{
-	return follower->input->part_count > 1 &&
-	    follower->tracker.pending_count > 0;
-}
-
 static int
 follow(struct log_follower *follower)
 {
@@ -408,7 +405,7 @@ follow(struct log_follower *follower)
 		}
 		if (follower->budget <= 0)
 			follower->read_ms = now_ms;
-		else if (follower->is_rotated && !awaits_second(follower))
+		else if (follower->is_rotated)
 			break;
 		runner_polls_step(&follower->polls, tracker);
 		/* The lines may be old, so the log has a clock of its own. */

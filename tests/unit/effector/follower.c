@@ -1,7 +1,9 @@
 /* Test the follower of a log that has two parts. */
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "effector/logs/log_follow.h"
@@ -14,6 +16,9 @@
 #define ACCESS(s, status)						\
 	"[GIN] 2026/01/02 - 10:00:0" #s " | " #status " |  200.1ms | "	\
 	"127.0.0.1 | POST     \"/api/chat\"\n"
+#define POLL								\
+	"[GIN] 2026/01/02 - 10:00:00 | 200 |  1ms | "			\
+	"127.0.0.1 | GET      \"/api/ps\"\n"
 #define CRASH(s)							\
 	"time=2026-01-02T10:00:0" #s ".500+01:00 level=ERROR source=a.go:1 " \
 	"msg=\"llama-server terminated\" error=\"exit status 2\"\n"
@@ -41,11 +46,11 @@ make_log(void)
 }
 
 static int64_t
-get_inode(FILE *file)
+get_inode(int file)
 {
 	struct stat status;
 
-	CU_ASSERT_FATAL(fstat(fileno(file), &status) == 0);
+	CU_ASSERT_FATAL(fstat(file, &status) == 0);
 	return (int64_t)status.st_ino;
 }
 
@@ -59,7 +64,7 @@ begin(void)
 	err = make_log();
 	saved = json_pack("{s:I, s:I, s:i}",
 	    "ns", (json_int_t)clock_ns(CLOCK_REALTIME),
-	    "inode", (json_int_t)get_inode(out), "offset", 0);
+	    "inode", (json_int_t)get_inode(fileno(out)), "offset", 0);
 	input = (struct log_follower_input){ .is_ollama = true, .source = 1,
 		.parts = { { LOG_FRAMING_FILE, fileno(out) },
 		    { LOG_FRAMING_FILE, fileno(err) } }, .part_count = 2 };
@@ -149,6 +154,55 @@ journal_keeps_its_own_position(void)
 	expect_round("<200>");
 	close(ends[0]);
 	close(ends[1]);
+	end();
+}
+
+/* Returns false if the follower ends before it reports an access line. */
+static bool
+reports_line(FILE *reports, int file, const char *text)
+{
+	char line[LOG_REPORT_BYTES];
+	struct log_status status = { .understood = 0 };
+	json_t *report;
+
+	add_text(file, text);
+	while (status.understood == 0 &&
+	    fgets(line, sizeof(line), reports) != NULL) {
+		report = json_loads(line, 0, NULL);
+		(void)log_wire_read_status(&status, report);
+		json_decref(report);
+	}
+	return status.understood > 0;
+}
+
+/* A pause could separate a request's line from its task's in the other file. */
+static void
+rotation_does_not_interrupt_two_outputs(void)
+{
+	char name[] = "/tmp/drover-follower-XXXXXX";
+	int file = mkostemp(name, O_APPEND), ends[2], status;
+	FILE *reports;
+	pid_t child;
+
+	begin();
+	input.parts[0].file = file;
+	CU_ASSERT_FATAL(file != -1 &&
+	    socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
+	reports = fdopen(ends[0], "r");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(reports);
+	input.core = ends[1];
+	input.position.inode = get_inode(file);
+	if ((child = fork()) == 0)
+		_exit(log_follower_run(&input) != 0);
+	close(ends[1]);
+	CU_ASSERT(reports_line(reports, file, POLL));
+	CU_ASSERT_EQUAL(unlink(name), 0);
+	CU_ASSERT(reports_line(reports, file, POLL));
+	CU_ASSERT(reports_line(reports, file, ACCESS(1, 200)));
+	CU_ASSERT_EQUAL(shutdown(ends[0], SHUT_WR), 0);
+	CU_ASSERT(waitpid(child, &status, 0) == child && status == 0);
+	fclose(reports);
+	close(file);
 	end();
 }
 
@@ -271,6 +325,8 @@ static const struct suite_test tests[] = {
 	    two_files_are_read_in_order_and_once },
 	{ "the journal keeps its own position",
 	    journal_keeps_its_own_position },
+	{ "a rotation does not interrupt two outputs",
+	    rotation_does_not_interrupt_two_outputs },
 };
 
 SUITE_MAIN("effector-follower", tests)
