@@ -41,6 +41,7 @@ main(int argc, char **argv)
 	struct child_options options;
 	struct reload_text text;
 	struct config *config;
+	int status;
 
 	memory_begin();
 	memory_one_arena();
@@ -62,5 +63,7 @@ main(int argc, char **argv)
 		return CHILD_EXIT_CONFIGURATION;
 	log_level_set((enum log_level)config->log.level);
 	log_start_thread();
-	return core_run(&options, config, &text);
+	status = core_run(&options, config, &text);
+	reload_text_free(&text);
+	return status;
 }

@@ -10,8 +10,8 @@ set(label_cpu hang-expired quickstart released-leaders released-load
 	tuning-refused tuning-undone)
 
 # Tests that also run against the builds with sanitizers.
-set(label_asan api-curl capacity cluster-killed core-reload ctl-acts
-	router-chaos router-http2 router-malformed router-translated)
+set(label_asan api-curl capacity cluster-killed core-killed core-reload
+	ctl-acts router-chaos router-http2 router-malformed router-translated)
 set(label_tsan router-batch router-cache router-chaos router-http2
 	router-keys router-reload router-tls router-translated router-websocket)
 

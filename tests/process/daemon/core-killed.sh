@@ -31,7 +31,8 @@ started_twice() {
 await "two starts are among the events" started_twice
 
 # A second core is refused and does not disturb the running one.
-if "$bin/drover-core" -r "$work/run" -s "$work/state" \
+echo 'node: {name: third}' >"$work/drover.conf"
+if "$bin/drover-core" -r "$work/run" -s "$work/state" -f "$work/drover.conf" \
     2>"$work/third.log"; then
 	fail "a second core on the same directory was not refused"
 fi
