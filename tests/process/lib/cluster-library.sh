@@ -119,13 +119,6 @@ has() {
 	    jq -e "$3" >/dev/null <<<"$shown"
 }
 
-ended() {
-	local line
-	line=$(sed -n 's/^State:[[:space:]]*\(.\).*/\1/p' \
-	    "/proc/$1/status" 2>/dev/null) || true
-	[ -z "$line" ] || [ "$line" = Z ]
-}
-
 # Kill all processes of a node at once, like a power failure.
 kill_node() {
 	local pid family

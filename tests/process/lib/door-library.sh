@@ -74,14 +74,6 @@ pid_of() {
 	    '.tables.process[] | select(.name == $name) | .pid'
 }
 
-# ended PID: succeed if the process has exited or is a zombie.
-ended() {
-	local line
-	line=$(sed -n 's/^State:[[:space:]]*\(.\).*/\1/p' \
-	    "/proc/$1/status" 2>/dev/null) || true
-	[ -z "$line" ] || [ "$line" = Z ]
-}
-
 # Print the process ids of droverd and its children.
 family() {
 	echo "$droverd"

@@ -305,6 +305,14 @@ gone() {
 	! kill -0 "$1" 2>/dev/null
 }
 
+# ended PID: succeed if the process is gone or a zombie.  It looks like a zombie
+# once its first thread has exited, but holds its locks until the last one has.
+ended() {
+	local status
+	status=$(cat "/proc/$1/status" 2>/dev/null) || return 0
+	[[ $status = *$'State:\tZ'*$'Threads:\t1\n'* ]]
+}
+
 # take_ports: reserve 16 consecutive ports below the ephemeral range for this
 # test, and set port_base to the first.
 take_ports() {

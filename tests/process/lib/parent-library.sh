@@ -53,14 +53,6 @@ runs_anew() {
 	[ -n "$pid" ] && [ "$pid" != "$2" ] && kill -0 "$pid"
 }
 
-# A zombie that its parent has not reaped yet is not running.
-ended() {
-	local state
-	state=$(sed -n 's/^State:[[:space:]]*\(.\).*/\1/p' \
-	    "/proc/$1/status" 2>/dev/null) || true
-	[ -z "$state" ] || [ "$state" = Z ]
-}
-
 all_up() {
 	heard 'told core state 2' && heard 'told gpu state 2'
 }

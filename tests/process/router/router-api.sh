@@ -97,10 +97,7 @@ core=$(pid_of core)
 kill -STOP "$last"
 kill -KILL "$core"
 # The core's socket accepts connections until its last thread has exited.
-is_dead() {
-	[ "$(grep -cE '^(State:.Z|Threads:.1$)' "/proc/$core/status")" = 2 ]
-}
-await "the core to end" is_dead
+await "the core to end" ended "$core"
 ask GET health && [ "$number" = 5004 ] ||
     fail "wrong reply without a core: $answer"
 kill -CONT "$last"

@@ -289,10 +289,7 @@ await 'an effector' pid_of effector
 effector=$(pid_of effector)
 kill -STOP "$effector"
 kill -KILL "$droverd"
-has_ended() {
-	! grep -qs '^State:[[:space:]]*[^Z]' "/proc/$1/status"
-}
-await 'the effector to exit' has_ended "$effector"
+await 'the effector to exit' ended "$effector"
 
 # The service can go back to running without a separate router user.
 start_service --router-user $user
