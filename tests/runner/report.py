@@ -28,12 +28,15 @@ from xml.etree import ElementTree
 
 FAILURE = re.compile(r"(?<!X)FAIL|MISSED|ERROR|WARNING: \w+Sanitizer"
                      r"|runtime error|error:|^ +\d+\. \S+:\d+ +- ")
+# A frame of a sanitizer's stack trace that is in drover's own source.
+FRAME = re.compile(r"^ +#\d+ 0x\w+ in \S+ \w\S*:\d+$")
 # CUnit prints the name of a case in front of what the case prints.
 NOTE = re.compile(r"(?:^|\.\.\.)((?:SKIP|NOT RUN|CACHED): .*)", re.MULTILINE)
 XFAIL = re.compile(r"^XFAIL: (.*)", re.MULTILINE)
 XPASS = re.compile(r"^XPASS: (.*)", re.MULTILINE)
 ILLEGAL_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
 REASONS_SHOWN = 5
+FRAMES_SHOWN = 8
 
 
 @dataclass
@@ -54,7 +57,9 @@ class Results:
 def failure_reasons(output: str) -> list[str]:
     lines = [line[:400] for line in output.splitlines() if line.strip()]
     telling = [line for line in lines if FAILURE.search(line)]
-    return telling[:REASONS_SHOWN] or lines[-REASONS_SHOWN:]
+    frames = [line for line in lines if FRAME.search(line)]
+    return (telling[:REASONS_SHOWN] + frames[:FRAMES_SHOWN]
+            or lines[-REASONS_SHOWN:])
 
 
 def build_errors(log: Path) -> list[str]:

@@ -70,6 +70,12 @@ class RunTest(unittest.TestCase):
         self.assertEqual(report.closing_lines(results), "0 passed, 5 failed")
         self.assertEqual(results.failed["status"], ["FAIL: why"])
 
+    def test_a_sanitizer_report_shows_our_frames(self):
+        ours = "    #1 0x55b9 in vec_grow lib/vec.c:23"
+        self.assertEqual(report.failure_reasons(
+            "ERROR: leak\n    #0 0x7f3e in malloc ../asan.cpp:92\n" + ours),
+            ["ERROR: leak", ours])
+
     def test_a_common_reason_is_printed_once(self) -> None:
         with contextlib.redirect_stdout(io.StringIO()) as output:
             report.print_section("why", {"c": ["x"], "b": ["y"], "a": ["x"]})
