@@ -198,9 +198,10 @@ evict_models(struct model_fit *fit, const struct fit_facts *facts,
 	bool is_crowded = facts->loaded ==
 	    MODELS_PER_GPU * (facts->gpus > 0 ? facts->gpus : 1);
 	const struct drover_model_row *victim;
-	double available = fit->free - facts->margin;
+	double available = fit->free;
 
-	while (query->evicts && (is_crowded || available < fit->needed) &&
+	while (query->evicts &&
+	    (is_crowded || available - facts->margin < fit->needed) &&
 	    fit->evicted_count < FIT_EVICTIONS_MAX &&
 	    (victim = find_victim(fit, query)) != NULL) {
 		fit->evicted[fit->evicted_count++] = victim;
@@ -208,7 +209,7 @@ evict_models(struct model_fit *fit, const struct fit_facts *facts,
 		    victim->memory, 0);
 		is_crowded = false;
 	}
-	return available + facts->margin;
+	return available;
 }
 
 static void

@@ -6,6 +6,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "status/status.h"
+#include "text/request_text.h"
 #include "view/models.h"
 
 #define NODES_WIDTH	9	/* a longer list of nodes may be abbreviated */
@@ -24,8 +25,8 @@ cell_quantile(struct table_cell *cell, double ms)
 {
 	cell_value(cell, ms, UNIT_ms);
 	if (isfinite(ms))
-		str_fmt(cell->made, sizeof(cell->made), "~%s",
-		    FORMAT_SHORT(ms, UNIT_ms));
+		str_fmt(cell->made, sizeof(cell->made), "%s%s",
+		    REQUEST_ESTIMATE_MARK, FORMAT_SHORT(ms, UNIT_ms));
 }
 
 /* Show an error count, highlighted while it is increasing. */
