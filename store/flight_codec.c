@@ -372,10 +372,8 @@ static bool
 row_differs(const struct flight_table *before,
     const struct flight_table *after, uint32_t slot)
 {
-	const unsigned char *one = row_or_none(before, slot);
-	const unsigned char *other = row_or_none(after, slot);
-
-	return one != other && memcmp(one, other, after->row_bytes) != 0;
+	return memcmp(row_or_none(before, slot), row_or_none(after, slot),
+	    after->row_bytes) != 0;
 }
 
 /* Tables are numbered from 1 within their root block, and 0 ends the list. */
@@ -387,16 +385,19 @@ put_table(struct bits_writer *bits, uint32_t number,
     const struct flight_table *before, const struct flight_table *after)
 {
 	uint32_t used = before == NULL ? 0 : before->used;
-	uint32_t end = MAX(used, after->used), slot, last = 0;
-	bool any = used != after->used;
+	uint32_t slot = 0, end = after->used, last = 0;
 
-	for (slot = 0; !any && slot < end; slot++)
-		any = row_differs(before, after, slot);
-	if (!any)
+	if (before != NULL && used == after->used) {
+		slot = before->same_first;
+		end -= before->same_last;
+	}
+	while (slot < end && !row_differs(before, after, slot))
+		slot++;
+	if (slot >= end && used == after->used)
 		return false;
 	bits_put(bits, number + 1, TABLE_BITS);
 	flight_put_number(bits, after->used);
-	for (slot = 0; slot < after->used; slot++) {
+	for (; slot < end; slot++) {
 		if (!row_differs(before, after, slot))
 			continue;
 		flight_put_number(bits, slot + 1 - last);
@@ -417,6 +418,8 @@ get_table(struct bits_reader *bits, struct flight_table *table)
 	if (used > table->rows_max)
 		return -EBADMSG;
 	table->edits++;
+	table->edited_first = used == table->used ? table->used : 0;
+	table->edited_end = used == table->used ? 0 : (uint32_t)used;
 	error = flight_table_resize(table, (uint32_t)used);
 	if (error != 0)
 		return error;
@@ -424,6 +427,9 @@ get_table(struct bits_reader *bits, struct flight_table *table)
 		slot += gap;
 		if (slot > used || gap > used)
 			return -EBADMSG;
+		table->edited_first = MIN(table->edited_first,
+		    (uint32_t)slot - 1);
+		table->edited_end = MAX(table->edited_end, (uint32_t)slot);
 		get_row(bits, table, flight_row(table, (uint32_t)slot - 1));
 	}
 	return 0;

@@ -42,6 +42,13 @@ struct flight_table {
 	uint32_t		 capacity;
 	/* How often flight_decode() has changed the rows. */
 	uint32_t		 edits;
+	/* The last of these edits has changed no slot outside this range. */
+	uint32_t		 edited_first, edited_end;
+	/*
+	 * flight_encode() does not compare this many of the first and the last
+	 * slots of its "before" image.  Both are 0 unless its caller sets them.
+	 */
+	uint32_t		 same_first, same_last;
 };
 
 /* Identifies the source of an image and the time at which it was taken. */

@@ -82,7 +82,7 @@ is_part_of(const char *name, const char *table)
 {
 	const char *suffix;
 
-	if (!str_has_prefix(name, table))
+	if (name[0] != table[0] || !str_has_prefix(name, table))
 		return false;
 	suffix = name + strlen(table);
 	return suffix[0] == '\0' ||

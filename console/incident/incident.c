@@ -163,19 +163,24 @@ convert_row(const struct incident *incident, const struct segment_table *table,
 }
 
 /*
- * If no row has changed, let "before" share the rows, so that the encoder need
- * not compare them again.
+ * Visit only the slots that may have changed, and mark the others in "before",
+ * so that the encoder does not compare them either.
  */
 static int
 convert_table(struct incident *incident, uint32_t number,
     const struct flight_table *from, struct flight_table *before)
 {
-	bool same = incident->seen[number].rows != NULL;
 	struct flight_table *to = &incident->image.tables[number];
 	struct flight_table *seen = &incident->seen[number];
-	bool is_edited = from->edits == 0 || from->edits != seen->edits ||
-	    from->used != seen->used;
+	uint32_t first = 0, end = MAX(to->used, from->used);
 
+	if (seen->edits != 0 && from->edits - seen->edits <= 1 &&
+	    from->used == seen->used) {
+		end = from->edits == seen->edits ? 0 : from->edited_end;
+		first = MIN(from->edited_first, end);
+	}
+	before->same_first = first;
+	before->same_last = MAX(to->used, from->used) - end;
 	seen->row_bytes = from->row_bytes;
 	seen->rows_max = to->rows_max;
 	if (flight_table_reserve(to, from->used) != 0 ||
@@ -185,13 +190,12 @@ convert_table(struct incident *incident, uint32_t number,
 	incident->work += (uint64_t)to->used * to->row_bytes;
 	seen->edits = from->edits;
 	seen->used = from->used;
-	for (uint32_t slot = 0; is_edited && slot < to->used; slot++) {
+	for (uint32_t slot = first; slot < end; slot++) {
 		void *row = flight_row(to, slot), *old = flight_row(seen, slot);
 		void *new = slot < from->used ? flight_row(from, slot) : NULL;
 
 		if (new != NULL && memcmp(old, new, seen->row_bytes) == 0)
 			continue;
-		same = same && new == NULL && flight_generation(row) == 0;
 		if (new != NULL && flight_generation(new) != 0) {
 			convert_row(incident, &schema->tables[number], from,
 			    row, new, old);
@@ -201,8 +205,6 @@ convert_table(struct incident *incident, uint32_t number,
 			memset(old, 0, seen->row_bytes);
 		}
 	}
-	if (same && before->used == to->used)
-		before->rows = to->rows;
 	return 0;
 }
 

@@ -281,6 +281,79 @@ other_schemas_are_converted(void)
 	flight_image_free(&image);
 }
 
+#define SLOTS	6
+
+/* Change, remove or add up to two rows, and sometimes resize the table. */
+static void
+edit_nodes(struct flight_table *table, uint32_t *seed)
+{
+	struct drover_node_row *row;
+
+	if (rand_r(seed) % 8 == 0 || table->used == 0)
+		CU_ASSERT_FATAL(flight_table_resize(table,
+		    (uint32_t)rand_r(seed) % (SLOTS + 1)) == 0);
+	for (int i = rand_r(seed) % 3; table->used > 0 && i > 0; i--) {
+		row = (void *)flight_row(table,
+		    (uint32_t)rand_r(seed) % table->used);
+		memset(row, 0, table->row_bytes);
+		if (rand_r(seed) % 4 == 0)
+			continue;
+		memcpy(row, &(uint32_t){ 1 }, sizeof(uint32_t));
+		row->sampled = rand_r(seed);
+	}
+}
+
+static int64_t
+get_sampled(const struct flight_image *image, uint32_t slot)
+{
+	const struct flight_table *table = &image->tables[0];
+	const struct drover_node_row *row = slot < table->used ?
+	    (const void *)flight_row(table, slot) : NULL;
+
+	return row != NULL ? row->sampled : 0;
+}
+
+/* Unchanged rows are skipped, also across KEY records and omitted states. */
+static void
+every_edit_is_copied(void)
+{
+	struct segment_schema schema = segment_core_schema;
+	struct incident incident = { .filter = NULL };
+	struct bits_writer bits = { .bytes = NULL };
+	struct flight_image written, source;
+	static uint64_t bytes[8192];
+	uint32_t seed = 1, wrong = 0;
+	bool changed, is_key;
+
+	schema.table_count = 1;
+	segment_schema_store(&schema, bytes);
+	CU_ASSERT_FATAL(flight_image_init(&written, bytes,
+	    segment_schema_bytes(&schema)) == 0);
+	CU_ASSERT_FATAL(flight_image_init_twin(&source, &written) == 0);
+	for (int step = 1; step <= 2000; step++) {
+		edit_nodes(&written.tables[0], &seed);
+		if ((is_key = rand_r(&seed) % 16 == 0))
+			flight_image_clear(&source);
+		bits.used = 0;
+		CU_ASSERT_FATAL(flight_encode(is_key ? NULL : &source, &written,
+		    NULL, 0, &bits, &changed) == 0);
+		CU_ASSERT_FATAL(flight_decode(&source, bits.bytes,
+		    bits.used) == 0);
+		source.moment.wall_ns = step * NS_PER_S;
+		if (rand_r(&seed) % 4 == 0)
+			continue;
+		CU_ASSERT_FATAL(incident_add(&incident, &source) == 0);
+		for (uint32_t slot = 0; slot < SLOTS; slot++)
+			wrong += get_sampled(&written, slot) !=
+			    get_sampled(flight_log_image(incident.log), slot);
+	}
+	CU_ASSERT_EQUAL(wrong, 0);
+	incident_close(&incident);
+	flight_image_free(&source);
+	flight_image_free(&written);
+	free(bits.bytes);
+}
+
 static const struct suite_test tests[] = {
 	{ "a caller's address is no key", address_is_no_key },
 	{ "secrets and quoted text are removed", secrets_are_removed },
@@ -290,6 +363,7 @@ static const struct suite_test tests[] = {
 	{ "names are replaced in every column", every_column_is_anonymous },
 	{ "other schemas are converted, within limits",
 	    other_schemas_are_converted },
+	{ "every edit of a row is copied", every_edit_is_copied },
 };
 
 SUITE_MAIN("incident", tests)
