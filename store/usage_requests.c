@@ -131,14 +131,15 @@ read_rows(sqlite3_stmt *select, struct request_list *list)
 
 /*
  * A request that the core saw running when its router died can be stored twice.
- * The first copy is the router's own, which has the true result.
+ * The first copy is the router's own, which has the true result.  SQLite forms
+ * the groups in the direction of ORDER BY, and then discards most at once.
  */
 #define SELECT_REQUESTS							\
 	"SELECT object, skipped FROM requests WHERE sequence IN ("	\
-	"SELECT first FROM (SELECT min(sequence) AS first, share, "	\
-	"started FROM requests WHERE version = ?1 AND ended >= ?2 AND "	\
-	"started <= ?3 AND (?4 IS NULL OR id = ?4) GROUP BY started, "	\
-	"id) WHERE share >= ?5 ORDER BY started DESC, first LIMIT ?6)"
+	"SELECT min(sequence) AS first FROM requests WHERE version = "	\
+	"?1 AND ended >= ?2 AND started <= ?3 AND (?4 IS NULL OR id = "	\
+	"?4) GROUP BY started, id HAVING share >= ?5 "			\
+	"ORDER BY started DESC, first LIMIT ?6)"
 
 bool
 usage_requests_read(struct usage_db *db, const struct request_query *query,

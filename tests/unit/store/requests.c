@@ -169,6 +169,26 @@ queries_select_by_time_and_result(void)
 }
 
 static void
+first_copy_has_the_result(void)
+{
+	start();
+	finish(1, 200);
+	finish(1, 503);
+	store();
+	serial = 0;
+	finish(1, 503);
+	finish(1, 200);
+	store();
+	CU_ASSERT_EQUAL(usage_sql_run(&db, NULL,
+	    "SELECT count(*) FROM requests"), 4);
+	CU_ASSERT_EQUAL_FATAL(FIND(ALL), 2);
+	CU_ASSERT_EQUAL(list.items[1].row.status, 200);
+	CU_ASSERT_EQUAL_FATAL(FIND(ALL, .failed = true), 1);
+	CU_ASSERT_STRING_EQUAL(list.items[0].row.id, "r1");
+	stop();
+}
+
+static void
 polls_and_forwarded_requests_write_nothing(void)
 {
 	struct drover_request_row poll = make_row(200), passed = make_row(500);
@@ -357,6 +377,8 @@ static const struct suite_test tests[] = {
 	{ "every column survives a restart", every_column_survives_a_restart },
 	{ "queries select by time and result",
 	    queries_select_by_time_and_result },
+	{ "the first copy of a request has its result",
+	    first_copy_has_the_result },
 	{ "polls and forwarded requests write nothing",
 	    polls_and_forwarded_requests_write_nothing },
 	{ "failures outlast other requests", failures_outlast_other_requests },
