@@ -91,22 +91,27 @@ void
 table_measure(struct text_table *table)
 {
 	char text[CELL_BYTES];
+	const struct column *columns = table->columns.column;
+	struct placed *placed = table->placed;
 
-	table->placed_count = 0;
-	for (int i = 0; i < table->columns.count; i++) {
-		const struct column *column = &table->columns.column[i];
-		int width = aligned_width(column->width, column->title);
-		bool wanted = !column->optional || table->row_count == 0;
-
-		for (size_t row = 0; row < table->row_count; row++) {
+	/* An optional column has the index -1 until it has a value. */
+	for (int i = 0; i < table->columns.count; i++)
+		placed[i] = (struct placed){ .column = columns[i].optional &&
+		    table->row_count > 0 ? -1 : i, .width =
+		    aligned_width(columns[i].width, columns[i].title) };
+	/* Read each row once, because a long table exceeds the CPU's cache. */
+	for (size_t row = 0; row < table->row_count; row++) {
+		for (int i = 0; i < table->columns.count; i++) {
 			read_cell(table, row, i, text);
-			width = aligned_width(width, text);
-			wanted = wanted || strcmp(text, "-") != 0;
+			placed[i].width = aligned_width(placed[i].width, text);
+			if (strcmp(text, "-") != 0)
+				placed[i].column = i;
 		}
-		if (wanted)
-			table->placed[table->placed_count++] =
-			    (struct placed){ .column = i, .width = width };
 	}
+	table->placed_count = 0;
+	for (int i = 0; i < table->columns.count; i++)
+		if (placed[i].column >= 0)
+			placed[table->placed_count++] = placed[i];
 }
 
 /* Return the gap before a column.  Titles are at least two spaces apart. */

@@ -35,6 +35,12 @@ struct json_rows {
 	char				 client[CLIENT_NAME_BYTES];
 };
 
+static bool
+is_estimated(const json_t *object)
+{
+	return strcmp(json_get_text(object, "estimated"), "yes") == 0;
+}
+
 static struct value
 get_cell(void *context, size_t row, int column)
 {
@@ -42,8 +48,6 @@ get_cell(void *context, size_t row, int column)
 	const char *name = source->columns.column[column].name;
 	const json_t *object = json_array_get(source->rows, row);
 	const json_t *value = json_object_get(object, name);
-	bool is_estimated = strcmp(json_get_text(object, "estimated"),
-	    "yes") == 0;
 	bool is_request = source->is_terminal &&
 	    json_object_get(object, "endpoint") != NULL;
 	struct value cell;
@@ -52,7 +56,7 @@ get_cell(void *context, size_t row, int column)
 	    gpu_use_is_blank(name, json_string_value(value)))
 		value = NULL;
 	if (strcmp(name, "estimated") == 0 && json_is_string(value) &&
-	    !is_estimated)
+	    !is_estimated(object))
 		value = NULL;
 	/* On a terminal, a request's client stands for its key and program. */
 	if (is_request && strcmp(name, "program") == 0)
@@ -61,8 +65,8 @@ get_cell(void *context, size_t row, int column)
 	if (is_request && strcmp(name, "key") == 0 && cell.type == VALUE_TEXT)
 		cell.text = client_name(source->client, json_get_text(object,
 		    "key"), json_get_text(object, "program"));
-	cell.is_estimate = source->is_terminal && is_estimated &&
-	    cell.unit == UNIT_tokens && json_number_value(value) > 0;
+	cell.is_estimate = source->is_terminal && cell.unit == UNIT_tokens &&
+	    json_number_value(value) > 0 && is_estimated(object);
 	return cell;
 }
 
