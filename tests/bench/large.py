@@ -4,9 +4,9 @@
 Usage: large.py DIRECTORY [prompts] [reports]
 
 DIRECTORY has the programs.  "prompts" compares the router with nginx, and
-"reports" compares commands with sqlite3 or "rrdtool graph" of one metric.  The
-output is one JSON object for each measurement.  The variable KEEP names a
-directory that keeps the generated state for the next run.
+"reports" compares commands with sqlite3, gzip or "rrdtool graph" of one
+metric.  The output is one JSON object for each measurement.  The variable KEEP
+names a directory that keeps the generated state for the next run.
 """
 import array
 import contextlib
@@ -67,8 +67,15 @@ FEATURES = {
             "status", "models", "examination", "faults?closed=yes",
             "requests?since=7d", "usage", "report?last=31536000"))}
 
-# sqlite3 does the same work as these commands, with the same rows.
+GRAPH = ("rrdtool graph out.png -s -365d -w 800 -h 300 "
+         "DEF:a=state/rrd/n1/node.rrd:cpu_busy:AVERAGE LINE:a#0072b2")
+# These peers produce the same rows, the same bytes, or as many graphs.
 PEERS = {
+    "export 1h --file out": "sh -c 'gzip -d <hour | gzip >out'",
+    "report hour --overwrite": f"sh -c '{GRAPH}; {GRAPH}; {GRAPH}'",
+    "usage -s 400d": """sqlite3 -column state/usage.db "SELECT key, model,
+        sum(requests), sum(errors), sum(prompt_tokens), sum(output_tokens)
+        FROM usage GROUP BY key, model" """,
     "-s 7d -l 0": 'sqlite3 -column state/usage.db "SELECT ' + ",".join(
         f"object->>'{name}'" for name in """id started model state status key
         backend wait ttft duration tokens program""".split()) +
@@ -348,15 +355,14 @@ def measure_reports(work, backend):
         if not os.path.exists("hour"):
             subprocess.run("droverctl incident export 1h --file hour".split(),
                            check=True, capture_output=True)
-        peer = measure_command(pid, (
-            "rrdtool graph out.png -s -365d -w 800 -h 300 "
-            "DEF:a=state/rrd/n1/node.rrd:cpu_busy:AVERAGE LINE:a#0072b2"))
+        peer = measure_command(pid, GRAPH)
         for command in list_commands():
             if cost := measure_command(pid, command):
                 own = next((PEERS[end] for end in PEERS
-                            if command.endswith(end)), None)
-                report(command, cost, "ms", "sqlite3" if own else "rrdtool",
-                       measure_command(pid, own) if own else peer)
+                            if command.endswith(end)), GRAPH)
+                report(command, cost, "ms",
+                       re.search("sqlite3|gzip|rrdtool", own)[0],
+                       peer if own == GRAPH else measure_command(pid, own))
         packed, plain = (len(send(port, "/metrics", headers={
             "Accept-Encoding": name})) / 1000 for name in ("gzip", "identity"))
         report("metrics", packed, "KB", "uncompressed", plain)
