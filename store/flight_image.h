@@ -42,7 +42,10 @@ struct flight_table {
 	uint32_t		 capacity;
 	/* How often flight_decode() has changed the rows. */
 	uint32_t		 edits;
-	/* The last of these edits has changed no slot outside this range. */
+	/*
+	 * Of the slots still in use, the last edit has changed only this range.
+	 * flight_image_clear() does not update it.
+	 */
 	uint32_t		 edited_first, edited_end;
 	/*
 	 * flight_encode() does not compare this many of the first and the last

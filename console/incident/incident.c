@@ -176,7 +176,8 @@ convert_table(struct incident *incident, uint32_t number,
 
 	if (seen->edits != 0 && from->edits - seen->edits <= 1 &&
 	    from->used == seen->used) {
-		end = from->edits == seen->edits ? 0 : from->edited_end;
+		end = from->edits == seen->edits ? 0 :
+		    MIN(from->edited_end, from->used);
 		first = MIN(from->edited_first, end);
 	}
 	before->same_first = first;

@@ -313,32 +313,49 @@ get_sampled(const struct flight_image *image, uint32_t slot)
 	return row != NULL ? row->sampled : 0;
 }
 
+/* Pass the changes through the codec, as the flight log does. */
+static void
+copy_state(struct flight_image *to, const struct flight_image *from,
+    bool is_key)
+{
+	struct bits_writer bits = { .bytes = NULL };
+	bool changed;
+
+	if (is_key)
+		flight_image_clear(to);
+	CU_ASSERT_FATAL(flight_encode(is_key ? NULL : to, from, NULL, 0, &bits,
+	    &changed) == 0);
+	CU_ASSERT_FATAL(flight_decode(to, bits.bytes, bits.used) == 0);
+	free(bits.bytes);
+}
+
 /* Unchanged rows are skipped, also across KEY records and omitted states. */
 static void
 every_edit_is_copied(void)
 {
 	struct segment_schema schema = segment_core_schema;
 	struct incident incident = { .filter = NULL };
-	struct bits_writer bits = { .bytes = NULL };
 	struct flight_image written, source;
 	static uint64_t bytes[8192];
 	uint32_t seed = 1, wrong = 0;
-	bool changed, is_key;
 
 	schema.table_count = 1;
 	segment_schema_store(&schema, bytes);
 	CU_ASSERT_FATAL(flight_image_init(&written, bytes,
 	    segment_schema_bytes(&schema)) == 0);
 	CU_ASSERT_FATAL(flight_image_init_twin(&source, &written) == 0);
+	/* The table has rows only in states that are omitted. */
+	for (int round = 0; round < 2; round++) {
+		CU_ASSERT_FATAL(flight_table_resize(written.tables, 3) == 0);
+		copy_state(&source, &written, false);
+		CU_ASSERT_FATAL(flight_table_resize(written.tables, 0) == 0);
+		copy_state(&source, &written, true);
+		source.moment.wall_ns = 1 + round;
+		CU_ASSERT_FATAL(incident_add(&incident, &source) == 0);
+	}
 	for (int step = 1; step <= 2000; step++) {
 		edit_nodes(&written.tables[0], &seed);
-		if ((is_key = rand_r(&seed) % 16 == 0))
-			flight_image_clear(&source);
-		bits.used = 0;
-		CU_ASSERT_FATAL(flight_encode(is_key ? NULL : &source, &written,
-		    NULL, 0, &bits, &changed) == 0);
-		CU_ASSERT_FATAL(flight_decode(&source, bits.bytes,
-		    bits.used) == 0);
+		copy_state(&source, &written, rand_r(&seed) % 16 == 0);
 		source.moment.wall_ns = step * NS_PER_S;
 		if (rand_r(&seed) % 4 == 0)
 			continue;
@@ -351,7 +368,6 @@ every_edit_is_copied(void)
 	incident_close(&incident);
 	flight_image_free(&source);
 	flight_image_free(&written);
-	free(bits.bytes);
 }
 
 static const struct suite_test tests[] = {
