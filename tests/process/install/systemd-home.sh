@@ -24,10 +24,10 @@ fi
 . "$tests/lib/intercept-library.sh"
 . "$tests/lib/known-limit.sh"
 
-# The log of an older Ollama shows neither tokens nor cancellations.
+# Only capture shows the tokens and cancellations of an older Ollama.
 version=$("$real/bin/ollama" --version | awk 'END { print $NF }')
-printf '%s\n' 0.33 "$version" | sort -CV || not_applicable \
-    "Ollama $version is older than 0.33; set DROVER_TEST_SERVERS"
+[ "$setup" = docker ] || printf '%s\n' 0.33 "$version" | sort -CV ||
+    not_applicable "Ollama $version is older than 0.33; set DROVER_TEST_SERVERS"
 
 seed=${DROVER_SOAK_SEED:-${DROVER_TEST_SEED:-1}}
 length=${DROVER_SOAK_S:-3600}
