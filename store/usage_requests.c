@@ -132,7 +132,7 @@ read_rows(sqlite3_stmt *select, struct request_list *list)
 /*
  * A request that the core saw running when its router died can be stored twice.
  * The first copy is the router's own, which has the true result.  SQLite forms
- * the groups in the direction of ORDER BY, and then discards most at once.
+ * the newest groups first, so LIMIT rejects older ones without sorting them.
  */
 #define SELECT_REQUESTS							\
 	"SELECT object, skipped FROM requests WHERE sequence IN ("	\

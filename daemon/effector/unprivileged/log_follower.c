@@ -183,8 +183,9 @@ check_file(struct log_follower *follower, struct part_reader *reader)
 	reader->changed = status.st_ctim;
 	read_name(file, name);
 	/*
-	 * Two parts are always the server's own outputs, which it keeps.  A
-	 * pause in reading them could separate a request from its task.
+	 * Two parts are always the server's own outputs, to which it still
+	 * writes after a rename.  A pause in reading them could separate a
+	 * request from its task.
 	 */
 	follower->is_rotated |= follower->input->part_count == 1 &&
 	    strcmp(name, reader->name) != 0;

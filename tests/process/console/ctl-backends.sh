@@ -45,7 +45,7 @@ shows() {
 	grep -q -- "$1" "$work/said" || fail "no $1: $(cat "$work/said")"
 }
 # Succeed if the newest plan has that strategy and has succeeded.
-ended() {
+plan_succeeded() {
 	ctl n1 -j plans --ended | jq -e ".plans[-1] | .strategy == \"$1\" and
 	    .state == \"succeeded\" and .fault == .id" >/dev/null
 }
@@ -61,7 +61,8 @@ before=$(pid)
 said 0 restart one --wait -r "new weights"
 shows "^plan [0-9]* restarts one: 'new weights'"
 shows '^plan [0-9]* succeeded$'
-ended backend.restart || fail "--wait returned before the plan succeeded"
+plan_succeeded backend.restart ||
+    fail "--wait returned before the plan succeeded"
 [ "$(pid)" != "$before" ] || fail "the server was not restarted"
 id=$(ctl n1 -j plans --ended | jq '.plans[-1].id')
 said 0 plan "$id"
@@ -69,7 +70,7 @@ shows '^no associated fault; requested by '
 said 0 simulate --plan "$id" --outcome worse
 
 said 0 load n1/one tiny:latest -r "a demo at noon"
-await "the load plan has finished" ended model.load
+await "the load plan has finished" plan_succeeded model.load
 loaded() {
 	has n1 models ".models[] | select(.name == \"tiny:latest\") |
 	    .state == \"$1\""
@@ -82,7 +83,7 @@ said 3 unload one tiny:latest -r "make room"
 shows '--force one to override.*3001'
 said 3 unload one tiny -r "make room" --force two
 said 0 unload one tiny -r "make room" --force one
-await "the unload plan has finished" ended model.unload
+await "the unload plan has finished" plan_succeeded model.unload
 await "the model is stored but not loaded" loaded stored
 said 0 unload n1/one tiny:latest -r "make room"
 shows ', unchanged'
@@ -100,7 +101,7 @@ shows 4006
 kill -KILL "$(pid)"
 await "the backend is down" is down
 said 0 start n1/one -r "it was killed"
-await "the plan has succeeded" ended backend.restart
+await "the plan has succeeded" plan_succeeded backend.restart
 await "the backend is up again" is up
 ctl n1 audit | grep -q "backend.start.*it was killed" ||
     fail "unexpected audit log: $(ctl n1 audit)"
