@@ -7,6 +7,7 @@
 #include "core/publish/row_text.h"
 #include "core/sample/direct_rows.h"
 #include "lib/json_get.h"
+#include "lib/pace.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text/client_name.h"
@@ -41,6 +42,9 @@ direct_counts_begin(struct direct_counts *counts, int64_t now_ms,
 	for (size_t i = 0; i < counts->tally.count; i++)
 		counts->tally.models[i].in_flight = 0;
 	counts->tally.offset_ns = now_ns - now_ms * NS_PER_MS;
+	/* The rates cover a number of steps, which slow ticks would stretch. */
+	for (int64_t ms = pace_get_skipped_ms(); ms > 0; ms -= MS_PER_S)
+		tally_step(&counts->tally, now_ms - ms);
 }
 
 /* The record lacks the member "keyed", so it counts for no key's budget. */

@@ -4,6 +4,7 @@
 
 #include "core/publish/publish.h"
 #include "core/sample/direct_counts.h"
+#include "lib/pace.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"
 
@@ -89,11 +90,31 @@ queue_counts_unlisted_requests(void)
 	CU_ASSERT_EQUAL(get_queue().waiting, 0);
 }
 
+static void
+idle_time_does_not_dilute_rates(void)
+{
+	start();
+	pace_set(true, PACE_IDLE_MS - MS_PER_S);
+	for (int i = 0; i < 20; i++)
+		tick(PACE_IDLE_MS / MS_PER_S);
+	pace_set(false, 0);
+	report.ended_ns = counts.now_ns;
+	(void)direct_counts_add(&counts, &traffic, "ollama", &report);
+	for (int i = 0; i < TALLY_STEPS; i++) {
+		tick(1);
+		CU_ASSERT_DOUBLE_EQUAL(get_queue().request_rate, 0.1, 1e-6);
+	}
+	tick(1);
+	CU_ASSERT_EQUAL(get_queue().request_rate, 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a stalled response has no speed", stalled_response_has_no_speed },
 	{ "unknown tokens are not zero", unknown_tokens_are_not_zero },
 	{ "the queue counts unlisted requests",
 	    queue_counts_unlisted_requests },
+	{ "idle time does not dilute the rates",
+	    idle_time_does_not_dilute_rates },
 };
 
 SUITE_MAIN("direct-gauges", tests)
