@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <stdint.h>
+#include <sys/types.h>
 #include <time.h>
 
 /*
@@ -26,6 +27,19 @@ static inline int64_t
 clock_ms(clockid_t clock)
 {
 	return clock_ns(clock) / 1000000;
+}
+
+/* Return the CPU time of a process in ns, or -1 if the process has gone. */
+static inline int64_t
+clock_cpu_ns(pid_t pid)
+{
+	struct timespec used;
+	clockid_t clock;
+
+	if (clock_getcpuclockid(pid, &clock) != 0 ||
+	    clock_gettime(clock, &used) != 0)
+		return -1;
+	return (int64_t)used.tv_sec * INT64_C(1000000000) + used.tv_nsec;
 }
 
 /*

@@ -130,18 +130,6 @@ idle_mode_stop(struct core *core)
 		close(idle->readers);
 }
 
-/* Returns -1 if the process has gone. */
-static int64_t
-read_cpu_ns(int pid)
-{
-	struct timespec used;
-	clockid_t clock;
-
-	return clock_getcpuclockid(pid, &clock) != 0 ||
-	    clock_gettime(clock, &used) != 0 ? -1 :
-	    used.tv_sec * NS_PER_S + used.tv_nsec;
-}
-
 static void
 add_signs(struct server_signs *signs, const struct backend_entry *entry)
 {
@@ -149,7 +137,7 @@ add_signs(struct server_signs *signs, const struct backend_entry *entry)
 	struct tcp_counts tcp = { 0 };
 
 	for (size_t i = 0; i < work->count; i++)
-		signs->cpu_ns += read_cpu_ns(work->members[i].pid);
+		signs->cpu_ns += clock_cpu_ns(work->members[i].pid);
 	/* Capture reports each request by itself. */
 	if (entry->hosted || entry->capture.state == SERVER_CAPTURE_READING)
 		return;
@@ -160,7 +148,7 @@ add_signs(struct server_signs *signs, const struct backend_entry *entry)
 	    tcp.established);
 	/* Any use of the CPU can be a request on an open connection. */
 	signs->hash = hash_add(signs->hash, (uint64_t)(work->server != 0 ?
-	    read_cpu_ns(work->server) : clock_ns(CLOCK_MONOTONIC)));
+	    clock_cpu_ns(work->server) : clock_ns(CLOCK_MONOTONIC)));
 }
 
 static bool

@@ -291,12 +291,12 @@ void
 process_excuse(struct process *process, int64_t now_ns)
 {
 	struct supervised *supervised = &process->supervised;
-	clockid_t clock;
+	int64_t cpu_ns;
 
 	if (process->pid != 0 && now_ns >= supervised->wake_ns &&
 	    process_read_state(process) == 'R' &&
-	    clock_getcpuclockid(process->pid, &clock) == 0)
-		(void)supervise_excuse(supervised, now_ns, clock_ns(clock));
+	    (cpu_ns = clock_cpu_ns(process->pid)) != -1)
+		(void)supervise_excuse(supervised, now_ns, cpu_ns);
 }
 
 void

@@ -12,6 +12,7 @@
 #include "lib/clock.h"
 #include "lib/spawn.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "process/program.h"
 #include "store/series_rrd.h"
 
@@ -52,23 +53,15 @@ report_progress(void)
 	(void)process.on_progress();
 }
 
-static int64_t
-get_helper_cpu_ms(void)
-{
-	clockid_t clock;
-
-	return clock_getcpuclockid(process.pid, &clock) == 0 ?
-	    clock_ms(clock) : 0;
-}
-
 static void
 await_response(void)
 {
 	struct pollfd slot = { process.socket, POLLIN, 0 };
-	int64_t first_ms = get_helper_cpu_ms(), last_ms = first_ms, cpu_ms;
+	int64_t first_ms = clock_cpu_ns(process.pid) / NS_PER_MS;
+	int64_t last_ms = first_ms, cpu_ms;
 
 	while (poll(&slot, 1, PROGRESS_MS) != 1) {
-		cpu_ms = get_helper_cpu_ms();
+		cpu_ms = clock_cpu_ns(process.pid) / NS_PER_MS;
 		if (cpu_ms > last_ms && cpu_ms - first_ms < CALL_CPU_MS)
 			report_progress();
 		last_ms = cpu_ms;

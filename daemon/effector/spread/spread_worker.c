@@ -257,17 +257,6 @@ see_socket(void *context, const struct socket_seen *seen)
 	}
 }
 
-static int64_t
-read_cpu_ns(pid_t pid)
-{
-	struct timespec time;
-	clockid_t clock;
-
-	return clock_getcpuclockid(pid, &clock) == 0 &&
-	    clock_gettime(clock, &time) == 0 ?
-	    time.tv_sec * INT64_C(1000000000) + time.tv_nsec : 0;
-}
-
 /*
  * The server accepts one client at a time, so it cannot be sent a test request.
  * Check its processes and its socket instead.  Only a stop is proof enough to
@@ -287,7 +276,7 @@ probe(struct rpc_run *worker, int64_t now_ms)
 		return;
 	for (size_t i = 0; i < worker->family.count; i++) {
 		stopped |= supervised_is_stopped(&worker->family.members[i]);
-		cpu_ns += read_cpu_ns(worker->family.members[i].pid);
+		cpu_ns += clock_cpu_ns(worker->family.members[i].pid);
 	}
 	if (cpu_ns != worker->cpu_ns || !(stopped || worker->has_unread))
 		worker->ran_ms = now_ms;
