@@ -27,8 +27,9 @@ import rest
 TRIALS, MISS_S, SETTLE_S, PERIOD_S = 7, 6, 40, 60
 PROCESSES, SOCKETS = 1000, 10000
 Node = collections.namedtuple("Node", "programs home pid capture port direct")
-BODY = json.dumps({"model": "tiny", "prompt": "Hello",
-                   "options": {"num_predict": 3500, "seed": 1}}).encode()
+# Without num_gpu, the unused mock GPU causes a fault, which prevents any rest.
+BODY = json.dumps({"model": "tiny", "prompt": "Hello", "options": {
+    "num_predict": 3500, "seed": 1, "num_gpu": 0}}).encode()
 
 
 def report(name, unit, values, exporter=None):
