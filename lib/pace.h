@@ -23,7 +23,8 @@ enum pace_sign {
 	PACE_READ = 1,		/* someone has read the figures once */
 	PACE_EVENT = 2,		/* the node is not idle */
 	PACE_WATCHER = 4,	/* someone keeps watching */
-	PACE_REQUEST = 8	/* a direct request has started or ended */
+	PACE_REQUEST = 8,	/* a direct request has started or ended */
+	PACE_USE = 16		/* a request is running or being counted */
 };
 
 bool	pace_is_idle(void);

@@ -32,8 +32,8 @@
 static bool
 is_quiet(const struct core *core)
 {
-	return (int64_t)uv_now(&core->loop) - core->idle.quiet.active_ms >=
-	    core->idle.quiet_ms;
+	return quiet_has_lasted(&core->idle.quiet, core->idle.quiet_ms,
+	    (int64_t)uv_now(&core->loop));
 }
 
 /* Returns true if the next tick should be early. */
@@ -214,11 +214,12 @@ idle_mode_check_servers(struct core *core)
 	if (clock_ns(CLOCK_BOOTTIME) - core->sample.boottime_ns >
 	    (PACE_IDLE_MS + MS_PER_S) * NS_PER_MS)
 		pace_note(PACE_EVENT);
-	if (!read_signs(&core->backends, now, before.cpu_ns) ||
-	    now->hidden > before.hidden ||
+	if (!read_signs(&core->backends, now, before.cpu_ns))
+		pace_note(PACE_EVENT);
+	else if (now->hidden > before.hidden ||
 	    now->cpu_ns >= before.cpu_ns + WORKING_NS ||
 	    (now->hash != before.hash && have_ports_changed(core)))
-		pace_note(PACE_EVENT);
+		pace_note(PACE_USE);
 }
 
 static bool
@@ -238,7 +239,6 @@ has_findings(const struct faults *faults)
 static bool
 has_work(struct core *core)
 {
-	const struct drover_request_row *request;
 	const struct drover_fault_row *fault;
 	const struct drover_plan_row *plan;
 
@@ -261,12 +261,37 @@ has_work(struct core *core)
 	TABLE_IMAGE_EACH(fault, PUBLISHED(core, FAULT))
 		if (fault->ended == 0)
 			return true;
+	return false;
+}
+
+static void
+note_routed_requests(struct core *core)
+{
+	const struct drover_request_row *request;
+
 	ROUTER_ROWS_EACH_REQUEST(request, &core->router)
 		if (request->state == DROVER_REQUEST_STATE_WAITING ||
-		    request->state == DROVER_REQUEST_STATE_RUNNING ||
-		    (llabs(core->sample.wall_ns - request_end_ns(request)) <
-		    LISTED_NS && !request_is_routine(request)))
+		    request->state == DROVER_REQUEST_STATE_RUNNING)
+			pace_note(PACE_USE);
+		else if (llabs(core->sample.wall_ns - request_end_ns(request)) <
+		    LISTED_NS && !request_is_routine(request))
+			pace_note(request->state == DROVER_REQUEST_STATE_DONE ?
+			    PACE_USE : PACE_EVENT);
+}
+
+/* The history would extend such a rate to the next slow tick. */
+static bool
+has_rates(struct core *core)
+{
+	const struct drover_queue_row *queue;
+
+	TABLE_IMAGE_EACH(queue, PUBLISHED(core, QUEUE))
+		if (queue->request_rate > 0 || queue->token_rate > 0)
 			return true;
+	for (size_t i = 0; i < core->backends.published; i++)
+		for (size_t count = 0; count < BACKEND_COUNTS; count++)
+			if (core->backends.statuses[i].rate[count] > 0)
+				return true;
 	return false;
 }
 
@@ -297,6 +322,8 @@ idle_mode_end_tick(struct core *core)
 	if (inotify_add_watch(core->idle.readers, core->publisher.path,
 	    IN_OPEN | IN_ACCESS) == -1 || has_work(core))
 		pace_note(PACE_EVENT);
+	note_routed_requests(core);
+	core->idle.quiet.has_rates = has_rates(core);
 	(void)take_signs(core);
 	if (is_quiet(core) && (!read_signs(&core->backends, &core->idle.servers,
 	    INT64_MIN) || (!was_idle &&

@@ -83,7 +83,7 @@ on_router_event(uv_fs_event_t *watch, const char *name, int events, int status)
 	/* core.seg can be in the same directory. */
 	if (name == NULL || strcmp(name, "router.seg") != 0)
 		return;
-	pace_note(PACE_EVENT);
+	pace_note(PACE_USE);
 	relay_events(watch->data);
 	show_requests(watch->data);
 }

@@ -328,7 +328,9 @@ keep_pace(struct backend_watch *watch)
 	if (canary_is_pending(watch->canary.sender) ||
 	    (!is_idle(watch) && !(watch->looked_for &&
 	    watch->status.kind == DROVER_BACKEND_KIND_UNKNOWN))) {
-		pace_note(PACE_EVENT);
+		pace_note(watch->status.state == DROVER_BACKEND_STATE_UP &&
+		    !canary_is_pending(watch->canary.sender) ? PACE_USE :
+		    PACE_EVENT);
 		return true;
 	}
 	if (!pace_is_idle() || watch->interval_ms > MS_PER_S)
@@ -428,7 +430,7 @@ backend_watch_use(struct backend_watch *watch, enum backend_use use)
 	watch->rests = use == BACKEND_RESTS;
 	if (!in_use)
 		return;
-	pace_note(PACE_EVENT);
+	pace_note(PACE_USE);
 	/* The clients of a server with one engine can use nothing else. */
 	if (backend_driver(watch->status.kind)->has_slots &&
 	    !watch->props.several)

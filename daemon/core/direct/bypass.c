@@ -18,6 +18,7 @@
 #include "lib/hash.h"
 #include "lib/json_file.h"
 #include "lib/json_get.h"
+#include "lib/pace.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text/request_time.h"
@@ -55,6 +56,9 @@ watch_backend(struct bypass *bypass, size_t which, bool has_plan,
 		.has_canary = status->canary_wall_ns != use->canary_ns };
 
 	use->canary_ns = status->canary_wall_ns;
+	/* Without a report, nothing shows that the request has succeeded. */
+	if (!sample.has_log && count->waiting + count->answered > 0)
+		pace_note(PACE_EVENT);
 	if (is_up && !has_plan && count->waiting + count->answered > 0)
 		socket_end_write(&count->active_client, false, client);
 	if (use->period.since_ns != 0 || use->suspected_ns != 0)
@@ -420,9 +424,13 @@ count_use(struct direct_use *use, const struct backend_status *status,
 	const struct request_report *record;
 	unsigned int canaries;
 
+	RECORD_EACH_RUNNING(record, status)
+		pace_note(PACE_USE);
 	RECORD_EACH_ENDED(record, status) {
 		if (record->is_wrong_path)
 			continue;
+		pace_note(record->result == REPORT_SERVED ? PACE_USE :
+		    PACE_EVENT);
 		direct_use_count(use, now_ns, record->client,
 		    report_is_error(record));
 		use->period.unnamed += record->result == REPORT_SERVED &&
@@ -446,6 +454,7 @@ follow_backend(struct bypass *bypass, size_t which, bool has_consent,
 	struct backend_entry *entry = backends_get_entry(backends, which);
 	struct capture_watch *capture = find_capture(bypass, status->name);
 	const struct client_count *clients = &backends->counts[which];
+	const struct pair_item *item;
 	struct join_input input = { .records = &entry->records,
 		.status = status, .listener = clients->listener_inode,
 		.died_ns = get_runner_exit_ns(&entry->deaths.victim, now_ns),
@@ -470,6 +479,9 @@ follow_backend(struct bypass *bypass, size_t which, bool has_consent,
 	input.routed_count = list_routed(input.routed, bypass->core,
 	    status->name);
 	request_join_update(&capture->join, &input);
+	PAIRING_EACH(item, &capture->join.ended)
+		if (!item->is_done)
+			pace_note(PACE_USE);
 	if (capture->join.wants_models)
 		backend_watch_refresh(entry->watch, NULL);
 	entry->log.pulls = capture->join.pulls.items;

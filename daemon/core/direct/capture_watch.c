@@ -81,7 +81,7 @@ read_message(struct capture_watch *watch, const json_t *message)
 	struct capture_entry entry;
 
 	if (capture_wire_read_entry(&entry, message, now_ns)) {
-		pace_note(entry.is_running ? PACE_EVENT : PACE_REQUEST);
+		pace_note(entry.is_running ? PACE_USE : PACE_REQUEST);
 		if (!entry.is_start)
 			port_requests_add_entry(&watch->port, &entry);
 		else if (watch->names != NULL)

@@ -14,6 +14,14 @@
 #define EARLY_BURST	4
 
 bool
+quiet_has_lasted(const struct quiet *quiet, int64_t wait_ms, int64_t now_ms)
+{
+	return now_ms - quiet->active_ms >= wait_ms &&
+	    now_ms - quiet->used_ms >=
+	    (quiet->has_rates ? wait_ms : MIN(wait_ms, QUIET_USE_MS));
+}
+
+bool
 quiet_is_watched(const struct quiet *quiet, int64_t now_ms)
 {
 	return quiet->watched_ms != 0 &&
@@ -30,8 +38,10 @@ quiet_note(struct quiet *quiet, unsigned int signs, int64_t now_ms)
 		if (quiet->reads == WATCHER_READS)
 			quiet->active_ms = now_ms;
 	}
-	if ((signs & ~(unsigned int)PACE_READ) != 0)
+	if ((signs & (PACE_EVENT | PACE_WATCHER)) != 0)
 		quiet->active_ms = now_ms;
+	if ((signs & (PACE_REQUEST | PACE_USE)) != 0)
+		quiet->used_ms = now_ms;
 	if ((signs & PACE_WATCHER) != 0)
 		quiet->watched_ms = now_ms;
 	if ((signs & PACE_REQUEST) == 0 || !quiet_is_watched(quiet, now_ms) ||

@@ -8,12 +8,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The rates and the records of the last request settle within this time. */
+/* The consequences of an event, such as a failed request, show in this time. */
 #define QUIET_MS	30000
+/* Any other request needs the fast tick only while it counts for the rates. */
+#define QUIET_USE_MS	10000
 
 /* Zero it, and note a PACE_EVENT.  All times are from one steady clock. */
 struct quiet {
-	int64_t		active_ms, watched_ms;
+	int64_t		active_ms, used_ms, watched_ms;
+	/* The caller sets this while a rate of requests is above zero. */
+	bool		has_rates;
 	/* The last read that counted, and its number in a series. */
 	int64_t		read_ms;
 	unsigned int	reads;
@@ -26,6 +30,9 @@ struct quiet {
  * a request, so that the next tick should be early.
  */
 bool	quiet_note(struct quiet *quiet, unsigned int signs, int64_t now_ms);
+/* Return true if the node can be idle.  wait_ms is normally QUIET_MS. */
+bool	quiet_has_lasted(const struct quiet *quiet, int64_t wait_ms,
+	    int64_t now_ms);
 bool	quiet_is_watched(const struct quiet *quiet, int64_t now_ms);
 
 #endif

@@ -23,7 +23,7 @@ stays_idle(enum pace_sign sign, int64_t interval_ms, int burst)
 	while ((now_ms += interval_ms) < START_MS + 600000)
 		for (int64_t i = 0; i < burst; i++)
 			(void)quiet_note(&quiet, sign, now_ms + 20 * i);
-	return now_ms - quiet.active_ms >= QUIET_MS;
+	return quiet_has_lasted(&quiet, QUIET_MS, now_ms);
 }
 
 static void
@@ -31,8 +31,22 @@ each_sign_but_a_read_is_activity(void)
 {
 	CU_ASSERT_FALSE(stays_idle(PACE_EVENT, 15000, 1));
 	CU_ASSERT_FALSE(stays_idle(PACE_WATCHER, 15000, 1));
-	CU_ASSERT_FALSE(stays_idle(PACE_REQUEST, 15000, 1));
+	CU_ASSERT_FALSE(stays_idle(PACE_REQUEST, 5000, 1));
+	CU_ASSERT_FALSE(stays_idle(PACE_USE, 5000, 1));
 	CU_ASSERT_TRUE(stays_idle(PACE_READ, 15000, 1));
+}
+
+static void
+request_counts_until_its_rates_are_zero(void)
+{
+	struct quiet quiet = { 0 };
+
+	(void)quiet_note(&quiet, PACE_USE | PACE_REQUEST, START_MS);
+	CU_ASSERT_FALSE(quiet_has_lasted(&quiet, QUIET_MS, START_MS + 9999));
+	CU_ASSERT_TRUE(quiet_has_lasted(&quiet, QUIET_MS, START_MS + 10000));
+	quiet.has_rates = true;
+	CU_ASSERT_FALSE(quiet_has_lasted(&quiet, QUIET_MS, START_MS + 29999));
+	CU_ASSERT_TRUE(quiet_has_lasted(&quiet, QUIET_MS, START_MS + 30000));
 }
 
 static void
@@ -98,6 +112,8 @@ one_heartbeat_in_four_is_due(void)
 static const struct suite_test tests[] = {
 	{ "each sign but a read is activity",
 	    each_sign_but_a_read_is_activity },
+	{ "a request counts until its rates are zero",
+	    request_counts_until_its_rates_are_zero },
 	{ "only a series of reads is a watcher",
 	    only_a_series_of_reads_is_a_watcher },
 	{ "early ticks need a watcher, and are limited",
