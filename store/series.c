@@ -415,6 +415,32 @@ end_step(struct series_set *set, struct series *series, int64_t wall_ns)
 		    bin->count);
 }
 
+/*
+ * Repeat a gauge's last value for the samples in the current step that the idle
+ * mode has left out, or else the busy seconds would outweigh the idle ones.
+ */
+static void
+fill_step(struct series *series, int64_t interval_ns, int64_t wall_ns)
+{
+	struct series_bin *bin = &series->bin;
+	int64_t end_ns = bin->number * bin->step_s * NS_PER_S;
+	int64_t start_ns = end_ns - bin->step_s * NS_PER_S, count;
+	struct series_cell *cell = bin->cells;
+
+	if (interval_ns <= 0 ||
+	    wall_ns - bin->last_ns > PACE_IDLE_MS * NS_PER_MS + interval_ns)
+		return;
+	count = (MIN(wall_ns - interval_ns / 2, end_ns) - bin->last_ns) /
+	    interval_ns - MAX(start_ns - bin->last_ns, 0) / interval_ns;
+	for (size_t i = 0; count > 0 && i < bin->count; i++, cell++) {
+		if (series->metrics->counters[i] ||
+		    cell->last_ns != bin->last_ns)
+			continue;
+		cell->sum += cell->last * (double)count;
+		cell->samples += (uint32_t)count;
+	}
+}
+
 void
 series_add_row(struct series_set *set, struct series *series,
     const struct series_metrics *metrics, const unsigned char *row,
@@ -422,10 +448,15 @@ series_add_row(struct series_set *set, struct series *series,
 {
 	struct series_cell *cells = series->bin.cells;
 	int64_t number = series->bin.number;
+	int64_t interval_ns = set->options.interval_ms * NS_PER_MS;
 	double value;
 	size_t i;
 
+	fill_step(series, interval_ns, wall_ns);
 	end_step(set, series, wall_ns);
+	if (series->bin.number > number)
+		fill_step(series, interval_ns, wall_ns);
+	series->bin.last_ns = wall_ns;
 	if (series->bin.number > number && series->waiting_count >=
 	    series->due && !pace_defers_writes())
 		(void)series_write(set, series);

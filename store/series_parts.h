@@ -36,6 +36,7 @@ struct series_bin {
 	struct series_cell	*cells;
 	size_t			 count;
 	int64_t			 number;	/* current step, or 0 if none */
+	int64_t			 last_ns;	/* of the latest sample */
 	unsigned int		 step_s;
 };
 

@@ -274,6 +274,56 @@ idle_time_leaves_no_gaps(void)
 		check_idle_time(seed);
 }
 
+/* The node wakes at second 27, and is busy until it is idle again at 34. */
+static void
+idle_time_counts_in_the_means(void)
+{
+	static const int seconds[] = { 5, 15, 25, 27, 28, 29, 30, 31, 32, 33,
+		34, 35, 45, 55, 65 };
+	struct history_curve curve;
+	struct drover_device_row *device;
+	struct drover_node_row *node;
+	struct series_set *set;
+	struct moments moments;
+
+	scratch_make(directory, "history");
+	set = open_series();
+	series_set_interval(set, 1000);
+	moments_begin(&moments, 9, 1, SECOND_NS);
+	moments.mild = true;
+	free(moments_next(&moments));
+	node = (void *)flight_row(&moments.now.tables[DROVER_TABLE_NODE], 0);
+	device = (void *)flight_row(&moments.now.tables[DROVER_TABLE_DEVICE],
+	    0);
+	for (size_t i = 0; i < sizeof(seconds) / sizeof(*seconds); i++) {
+		node->sampled = moments.now.moment.wall_ns =
+		    MOMENTS_START_NS + seconds[i] * SECOND_NS;
+		node->cpu_busy = device->busy =
+		    seconds[i] >= 27 && seconds[i] < 34 ? 100 : 0;
+		node->memory_used = seconds[i] < 29 ? 1 : NAN;
+		series_add_image(set, &moments.now);
+	}
+	series_close(set);
+	moments_end(&moments);
+	CU_ASSERT_EQUAL_FATAL(read_curve("disk/sda", "busy", 0, 60, 1, &curve),
+	    0);
+	CU_ASSERT_DOUBLE_EQUAL(curve.columns[0].mean, 700.0 / 60, 1e-6);
+	history_free(&curve);
+	CU_ASSERT_EQUAL_FATAL(read_curve("node", "cpu_busy", 10, 10, 4, &curve),
+	    0);
+	CU_ASSERT_DOUBLE_EQUAL(curve.columns[0].mean, 0, 1e-6);
+	CU_ASSERT_DOUBLE_EQUAL(curve.columns[1].mean, 40, 1e-6);
+	CU_ASSERT_DOUBLE_EQUAL(curve.columns[2].mean, 30, 1e-6);
+	CU_ASSERT_DOUBLE_EQUAL(curve.columns[3].mean, 0, 1e-6);
+	history_free(&curve);
+	/* A value that has become unknown is not repeated. */
+	CU_ASSERT_EQUAL_FATAL(read_curve("node", "memory_used", 20, 10, 2,
+	    &curve), 0);
+	CU_ASSERT(curve.columns[0].mean == 1 && isnan(curve.columns[1].mean));
+	history_free(&curve);
+	scratch_remove(directory);
+}
+
 static void
 fast_clock_deletes_no_history(void)
 {
@@ -529,6 +579,7 @@ static const struct suite_test tests[] = {
 	    long_ranges_come_from_rrd_files },
 	{ "a long interval leaves no gaps", long_interval_leaves_no_gaps },
 	{ "idle time leaves no gaps", idle_time_leaves_no_gaps },
+	{ "idle time counts in the means", idle_time_counts_in_the_means },
 	{ "missing data is reported", missing_data_reported },
 	{ "a fast clock deletes no history", fast_clock_deletes_no_history },
 	{ "a replay skips pruned files", replay_skips_pruned_files },
