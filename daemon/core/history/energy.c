@@ -414,7 +414,9 @@ energy_sample(void *state)
 	while (energy->count == ENERGY_WINDOWS || (energy->count > 0 &&
 	    now_ns - energy->windows[0].held_ns > RECORD_LAG_NS))
 		attribute_oldest(energy);
-	if (now_ns >= energy->due_ns && !pace_defers_writes())
+	/* The node can be idle before its last request has been attributed. */
+	if (now_ns >= energy->due_ns &&
+	    (now_ns - energy->used_ns < FLUSH_NS || !pace_defers_writes()))
 		write_records(energy);
 }
 

@@ -246,6 +246,24 @@ slow_ticks_are_no_gaps(void)
 }
 
 static void
+requests_are_saved_in_the_idle_mode(void)
+{
+	begin();
+	(void)add_request("web", 1, 3);
+	run_until(10);
+	pace_set(true, 9000);
+	sample_at(20);
+	sample_at(30);
+	pace_set(false, 0);
+	/* A crash loses the rest. */
+	json_decref(energy.records);
+	energy.records = NULL;
+	make_report(0);
+	expect(1, "web", "gpu_ms", 2000);
+	json_decref(report);
+}
+
+static void
 recent_requests_replace_lost_ones(void)
 {
 	begin();
@@ -483,6 +501,8 @@ static const struct suite_test tests[] = {
 	{ "a suspend or a step of the clock adds no energy",
 	    gaps_add_no_energy },
 	{ "slow ticks are no gaps", slow_ticks_are_no_gaps },
+	{ "requests are saved in the idle mode",
+	    requests_are_saved_in_the_idle_mode },
 	{ "recent requests stand in for those that are no longer listed",
 	    recent_requests_replace_lost_ones },
 	{ "an API key's energy is added to the rows of its requests",
