@@ -40,7 +40,9 @@ for _ in 1 2 3; do
 	sleep 3
 done
 await 'an alert about the new model' notified large
-reject 'a mention of a working model' notified 'tiny|vectors'
+# The alert also lists the recent changes, such as a new model.
+expect 'no blame for a working model' output_lacks -E 'tiny|vectors' \
+    jq -R 'sub("^[^ ]+ "; "") | fromjson | del(.differences)' "$work/notified"
 
 # The computing thread can be recognized only while it works.
 repeat batch 0 embed "$(jq -n '{model: "vectors",

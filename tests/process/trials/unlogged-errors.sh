@@ -35,6 +35,8 @@ await 'an alert' notified 'status 500.*logs no reason'
 expect 'no counted error' output_has '^0$' \
     jq .total.errors <(droverctl -j usage --since 1d)
 
+# The log of Ollama 0.24 identifies a model only while no other is loaded.
+curl -sSf -o /dev/null $url/api/generate -d '{"model": "tiny", "keep_alive": 0}'
 await 'a request for the other model' is_served large
 # "ollama rm" sends these requests.
 curl -sSf -o /dev/null $url/api/generate \
