@@ -416,28 +416,36 @@ end_step(struct series_set *set, struct series *series, int64_t wall_ns)
 }
 
 /*
- * Repeat a gauge's last value for the samples in the current step that the idle
- * mode has left out, or else the busy seconds would outweigh the idle ones.
+ * Count the samples before wall_ns that the idle mode has left out of the
+ * current step.  Without them, the busy seconds would outweigh the idle ones.
  */
-static void
-fill_step(struct series *series, int64_t interval_ns, int64_t wall_ns)
+static uint32_t
+count_omitted(const struct series *series, int64_t interval_ns, int64_t wall_ns)
 {
-	struct series_bin *bin = &series->bin;
-	int64_t end_ns = bin->number * bin->step_s * NS_PER_S;
-	int64_t start_ns = end_ns - bin->step_s * NS_PER_S, count;
-	struct series_cell *cell = bin->cells;
+	const struct series_bin *bin = &series->bin;
+	int64_t end_ns = bin->number * bin->step_s * NS_PER_S, count;
+	int64_t start_ns = end_ns - bin->step_s * NS_PER_S;
 
-	if (interval_ns <= 0 ||
+	/* The nodes of a cluster are never idle. */
+	if (interval_ns <= 0 || series->heard_ns != 0 ||
 	    wall_ns - bin->last_ns > PACE_IDLE_MS * NS_PER_MS + interval_ns)
-		return;
+		return 0;
 	count = (MIN(wall_ns - interval_ns / 2, end_ns) - bin->last_ns) /
 	    interval_ns - MAX(start_ns - bin->last_ns, 0) / interval_ns;
-	for (size_t i = 0; count > 0 && i < bin->count; i++, cell++) {
+	return (uint32_t)MAX(count, 0);
+}
+
+static void
+repeat_gauges(struct series *series, uint32_t count)
+{
+	struct series_cell *cell = series->bin.cells;
+
+	for (size_t i = 0; count > 0 && i < series->bin.count; i++, cell++) {
 		if (series->metrics->counters[i] ||
-		    cell->last_ns != bin->last_ns)
+		    cell->last_ns != series->bin.last_ns)
 			continue;
-		cell->sum += cell->last * (double)count;
-		cell->samples += (uint32_t)count;
+		cell->sum += cell->last * count;
+		cell->samples += count;
 	}
 }
 
@@ -449,13 +457,19 @@ series_add_row(struct series_set *set, struct series *series,
 	struct series_cell *cells = series->bin.cells;
 	int64_t number = series->bin.number;
 	int64_t interval_ns = set->options.interval_ms * NS_PER_MS;
+	bool is_slow = wall_ns - series->bin.last_ns >=
+	    PACE_IDLE_MS * NS_PER_MS - interval_ns / 2;
+	uint32_t omitted = 0;
 	double value;
 	size_t i;
 
-	fill_step(series, interval_ns, wall_ns);
+	repeat_gauges(series, count_omitted(series, interval_ns, wall_ns));
 	end_step(set, series, wall_ns);
 	if (series->bin.number > number)
-		fill_step(series, interval_ns, wall_ns);
+		omitted = count_omitted(series, interval_ns, wall_ns);
+	/* A slow tick stands for its step, but a wake-up does not. */
+	if (!is_slow)
+		repeat_gauges(series, omitted);
 	series->bin.last_ns = wall_ns;
 	if (series->bin.number > number && series->waiting_count >=
 	    series->due && !pace_defers_writes())
@@ -472,6 +486,8 @@ series_add_row(struct series_set *set, struct series *series,
 		cells[i].last = value;
 		cells[i].last_ns = wall_ns;
 	}
+	if (is_slow)
+		repeat_gauges(series, omitted);
 }
 
 /* Members store the backends, GPUs and file systems that have a key metric. */

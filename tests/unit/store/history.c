@@ -300,7 +300,8 @@ idle_time_counts_in_the_means(void)
 		    MOMENTS_START_NS + seconds[i] * SECOND_NS;
 		node->cpu_busy = device->busy =
 		    seconds[i] >= 27 && seconds[i] < 34 ? 100 : 0;
-		node->memory_used = seconds[i] < 29 ? 1 : NAN;
+		node->memory_used = seconds[i] < 29 || seconds[i] == 45 ?
+		    seconds[i] : NAN;
 		series_add_image(set, &moments.now);
 	}
 	series_close(set);
@@ -316,10 +317,11 @@ idle_time_counts_in_the_means(void)
 	CU_ASSERT_DOUBLE_EQUAL(curve.columns[2].mean, 30, 1e-6);
 	CU_ASSERT_DOUBLE_EQUAL(curve.columns[3].mean, 0, 1e-6);
 	history_free(&curve);
-	/* A value that has become unknown is not repeated. */
-	CU_ASSERT_EQUAL_FATAL(read_curve("node", "memory_used", 20, 10, 2,
+	/* A value spreads neither to the next slow tick nor to unknown time. */
+	CU_ASSERT_EQUAL_FATAL(read_curve("node", "memory_used", 10, 10, 5,
 	    &curve), 0);
-	CU_ASSERT(curve.columns[0].mean == 1 && isnan(curve.columns[1].mean));
+	CU_ASSERT(curve.columns[0].mean == 15 && curve.columns[3].mean == 45);
+	CU_ASSERT(isnan(curve.columns[2].mean) && isnan(curve.columns[4].mean));
 	history_free(&curve);
 	scratch_remove(directory);
 }
