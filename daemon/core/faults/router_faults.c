@@ -177,6 +177,18 @@ is_explained(const struct router_faults_view *view,
 	return found;
 }
 
+static bool
+is_damaged(const struct router_faults_view *view, const char *model)
+{
+	const struct drover_fault_row *fault;
+
+	TABLE_IMAGE_EACH(fault, view->faults)
+		if (get_open_class(fault) == FAULT_MODEL_DAMAGED &&
+		    model_name_denotes(fault->device, model))
+			return true;
+	return false;
+}
+
 static struct explained_model
 recall_model(const struct router_faults *state, const struct finding_row *row,
     int64_t now_ms)
@@ -234,7 +246,8 @@ can_test_model(const struct replica_index *index, const struct finding_row *row)
 
 /*
  * A person may give up while the fault of a restart is still open.  A logged
- * outage therefore needs no later failure, unless a canary has succeeded since.
+ * outage therefore needs no later failure, unless a canary has succeeded since,
+ * or the model's damaged files have been replaced.
  */
 static bool
 outlasts_explanation(const struct explained_model *model,
@@ -245,7 +258,7 @@ outlasts_explanation(const struct explained_model *model,
 	    row->class != FAULT_REQUESTS_FAILING)
 		return row->last >= model->at_ms + AFTERMATH_MS;
 	return row->last > model->at_ms ||
-	    (now_ms - model->at_ms >= RETEST_MS &&
+	    (now_ms - model->at_ms >= RETEST_MS && !model->was_damaged &&
 	    get_canary_ms(index, row, now_ms) < row->last);
 }
 
@@ -410,8 +423,11 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 				    .models = view->models });
 			if (is_explained(view, &index, row) ||
 			    (row->class != FAULT_REQUESTS_FAILING &&
-			    lists_outage(list, row->device)))
+			    lists_outage(list, row->device))) {
 				model->at_ms = now_ms;
+				model->was_damaged = is_damaged(view,
+				    row->device);
+			}
 			if (row->class == FAULT_NONE)
 				continue;
 			if (row->class == FAULT_REQUESTS_FAILING &&

@@ -35,6 +35,7 @@ struct router_faults {
 		int64_t		since_ms;
 		/* Requests have failed after a canary succeeded. */
 		bool		needs_client;
+		bool		was_damaged;	/* at at_ms */
 		bool		has_ended;
 	}	models[FINDING_ROWS_MAX];
 };

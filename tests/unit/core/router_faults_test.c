@@ -206,6 +206,24 @@ a_repair_leaves_no_new_fault(void)
 	CU_ASSERT(raises_fault(true));
 }
 
+/* No client has tried again, and no canary tests a model that is not loaded. */
+static void
+restored_files_leave_no_new_fault(void)
+{
+	for (int is_damaged = 0; is_damaged <= 1; is_damaged++) {
+		const char *class = is_damaged ? "model.damaged" :
+		    "backend.crash";
+
+		start_outage();
+		list.rows[0].flags = FINDING_LOGGED;
+		open_fault(class, "n2/ollama", is_damaged ? "tiny:latest" : "");
+		CU_ASSERT(!raises_fault(true));
+		table_image_forget(&tables[DROVER_TABLE_FAULT], class);
+		CU_ASSERT_EQUAL(has_finding_after(60, false), !is_damaged);
+		CU_ASSERT(has_finding_after(1, true));
+	}
+}
+
 static void
 an_explained_streak_does_not_become_a_fault(void)
 {
@@ -393,6 +411,8 @@ static const struct suite_test tests[] = {
 	{ "a worker explains its group", a_worker_explains_its_group },
 	{ "each replica needs a fault", each_replica_needs_a_fault },
 	{ "a repair leaves no new fault", a_repair_leaves_no_new_fault },
+	{ "restored files leave no new fault",
+	    restored_files_leave_no_new_fault },
 	{ "a canary confirms a repair", a_canary_confirms_a_repair },
 	{ "a canary of another model confirms nothing",
 	    a_canary_of_another_model_confirms_nothing },
