@@ -28,6 +28,7 @@ Row = dict[str, Any]
 TOLERANCE = 0.01
 KNOWN_LIMIT = 0.15
 UNKNOWN = "(unknown)"
+UNKNOWN_CLIENT = "(direct)"
 # A row of drover belongs to a request if their times differ by less than this.
 MATCH_S = 1.5
 
@@ -148,6 +149,11 @@ def check_usage(read: Callable[[str], Any], entries: list[Row]) -> None:
     check_counters("usage", total, entries)
     check_means("usage", total, entries)
     rows = group(read("usage-key")["usage"], "key")
+    # A task that fits the requests of several clients counts for neither.
+    unowned = rows.pop(UNKNOWN_CLIENT, {})
+    print(f"drover does not know the client of "
+          f"{unowned.get('output_tokens', 0)} tokens")
+    judge("usage of unknown clients, requests", unowned.get("requests", 0), 0)
     for key in sorted(rows.keys() | {entry["key"] for entry in entries}):
         own = [entry for entry in entries if entry["key"] == key]
         check_counters(f"usage of {key}", rows.get(key, {}), own)
@@ -251,9 +257,12 @@ def main() -> None:
     check_graphs(read, entries)
     check_list(rows, entries)
     # The list has the server's counts for cancelled requests too.
-    judge("usage against the list, output_tokens",
+    uncounted = sum(row["tokens"] is None and row["status"] == 200 and
+                    row["endpoint"] != "/api/embed" for row in rows)
+    judge("the list against usage, output_tokens",
+          sum(row["tokens"] or 0 for row in rows),
           read("usage-none")["total"]["output_tokens"] or 0,
-          sum(row["tokens"] or 0 for row in rows))
+          sum_largest((entry["tokens"] for entry in entries), uncounted))
 
 
 if __name__ == "__main__":
