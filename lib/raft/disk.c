@@ -438,7 +438,8 @@ disk_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 	error = disk->engine.load(io, term, voted_for, snapshot, start_index,
 	    entries, count);
 	if (error != 0 &&
-	    engine_reports(io->errmsg, ENGINE_LOG_BEHIND_SNAPSHOT) &&
+	    (engine_reports(io->errmsg, ENGINE_LOG_BEHIND_SNAPSHOT) ||
+	    engine_reports(io->errmsg, ENGINE_LOG_PAST_SNAPSHOT)) &&
 	    log_directory_finish_taking(disk->directory))
 		error = disk->engine.load(io, term, voted_for, snapshot,
 		    start_index, entries, count);

@@ -4,6 +4,7 @@
 
 static const char *const phrases[ENGINE_CONDITIONS] = {
 	[ENGINE_LOG_BEHIND_SNAPSHOT] = "behind last snapshot",
+	[ENGINE_LOG_PAST_SNAPSHOT] = "is past last snapshot",
 	[ENGINE_FILE_TRUNCATED] = "short read",
 	[ENGINE_WRITE_FAILED] = "retry failed write",
 	[ENGINE_SEGMENT_FAILED] = "retry creating segment",

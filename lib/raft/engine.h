@@ -15,6 +15,7 @@
 /* Conditions that the engine reports only in an error or trace message. */
 enum engine_condition {
 	ENGINE_LOG_BEHIND_SNAPSHOT,
+	ENGINE_LOG_PAST_SNAPSHOT,
 	ENGINE_FILE_TRUNCATED,
 	ENGINE_WRITE_FAILED,
 	ENGINE_SEGMENT_FAILED,

@@ -58,9 +58,9 @@ void	log_directory_spend_reserve(const struct log_directory *directory);
 void	log_directory_make_reserve(const struct log_directory *directory);
 /*
  * Create and remove the marker for installing a leader's snapshot.  C-Raft
- * 0.22.1 writes the snapshot and then deletes the older entries, and cannot
- * start after a crash between the two steps.  The marker distinguishes that
- * state from a log that has lost entries.
+ * 0.22.1 writes the snapshot and then deletes all entries, oldest first.  It
+ * cannot start after a crash that leaves some of them before or beyond the
+ * snapshot.  The marker distinguishes that from a log that has lost entries.
  */
 int	log_directory_begin_taking(const struct log_directory *directory);
 void	log_directory_end_taking(const struct log_directory *directory);

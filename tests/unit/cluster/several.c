@@ -274,17 +274,19 @@ log_stays_compacted_across_restart(void)
 
 /*
  * Recreate the files of a server killed while installing a snapshot: the
- * snapshot, the old entries and an empty segment for the next entries.
+ * snapshot, the old entries and an empty segment for the next entries.  A
+ * former leader can instead be left with entries that are beyond the snapshot.
  */
 static void
-leave_former_entries(int number, const char *former)
+leave_former_entries(int number, const char *former, bool is_beyond)
 {
 	struct member *member = &group[number];
 	char command[8 * SCRATCH_BYTES];
 
 	snprintf(command, sizeof(command), "cd '%s/log' && rm -f open-* [0-9]* "
-	    "&& cp '%s'/[0-9]* . && head -c 65536 /dev/zero >open-99",
-	    member->directory, former);
+	    "&& cp '%s'/[0-9]* . && head -c 65536 /dev/zero >open-99%s",
+	    member->directory, former, !is_beyond ? "" : " && set -- [0-9]* && "
+	    "cp $1 0000000000009000-0000000000009001");
 	CU_ASSERT_EQUAL(system(command), 0);
 	memset(&member->ledger.state, 0, sizeof(member->ledger.state));
 }
@@ -296,7 +298,7 @@ first_has_forgotten(void)
 }
 
 static void
-interrupted_snapshot_transfer_completes(void)
+check_interrupted_transfer(bool is_beyond)
 {
 	char path[SCRATCH_BYTES + 16], former[SCRATCH_BYTES + 16];
 	struct consensus_report report = { 0 };
@@ -323,21 +325,31 @@ interrupted_snapshot_transfer_completes(void)
 	CU_ASSERT_TRUE(group_await(group_is_equal));
 	CU_ASSERT_TRUE(group[1].ledger.restores > 0);
 	group_stop(1);
-	leave_former_entries(1, former);
+	leave_former_entries(1, former, is_beyond);
 	/* Without the marker file, this looks like a log that lost entries. */
 	CU_ASSERT_EQUAL(group_start(1), -EUCLEAN);
 	snprintf(path, sizeof(path), "%s/taking", group[1].directory);
 	mark = fopen(path, "w");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mark);
 	fclose(mark);
-	CU_ASSERT_EQUAL(consensus_inspect(group[1].directory, &report,
-	    &diagnostic), 0);
-	CU_ASSERT_TRUE(report.last_index > 100);
+	/* Only a start removes the entries that are beyond the snapshot. */
+	if (!is_beyond) {
+		CU_ASSERT_EQUAL(consensus_inspect(group[1].directory, &report,
+		    &diagnostic), 0);
+		CU_ASSERT_TRUE(report.last_index > 100);
+	}
 	CU_ASSERT_EQUAL_FATAL(group_start(1), 0);
 	CU_ASSERT_TRUE(group[1].ledger.state.index > 100);
 	CU_ASSERT_EQUAL(access(path, F_OK), -1);
 	log_files_remove(former);
 	group_remove();
+}
+
+static void
+interrupted_snapshot_transfer_completes(void)
+{
+	check_interrupted_transfer(false);
+	check_interrupted_transfer(true);
 }
 
 static bool
