@@ -178,13 +178,16 @@ is_explained(const struct router_faults_view *view,
 }
 
 static bool
-is_damaged(const struct router_faults_view *view, const char *model)
+is_damaged(const struct router_faults_view *view, const struct finding_row *row)
 {
 	const struct drover_fault_row *fault;
+	char target[TARGET_BYTES];
 
+	target_in_segment(target, row->node, row->backend);
 	TABLE_IMAGE_EACH(fault, view->faults)
 		if (get_open_class(fault) == FAULT_MODEL_DAMAGED &&
-		    model_name_denotes(fault->device, model))
+		    strcmp(fault->target, target) == 0 &&
+		    model_name_denotes(fault->device, row->device))
 			return true;
 	return false;
 }
@@ -425,8 +428,7 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 			    (row->class != FAULT_REQUESTS_FAILING &&
 			    lists_outage(list, row->device))) {
 				model->at_ms = now_ms;
-				model->was_damaged = is_damaged(view,
-				    row->device);
+				model->was_damaged = is_damaged(view, row);
 			}
 			if (row->class == FAULT_NONE)
 				continue;

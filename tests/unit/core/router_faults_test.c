@@ -216,6 +216,7 @@ restored_files_leave_no_new_fault(void)
 
 		start_outage();
 		list.rows[0].flags = FINDING_LOGGED;
+		open_fault("model.damaged", "n3/ollama", "tiny:latest");
 		open_fault(class, "n2/ollama", is_damaged ? "tiny:latest" : "");
 		CU_ASSERT(!raises_fault(true));
 		table_image_forget(&tables[DROVER_TABLE_FAULT], class);
