@@ -100,5 +100,6 @@ infer n1 mock -H 'X-Request-Id: third' || fail "the disk blocked a request"
 await "the router to publish the request" is_published third
 router=$(child_of n1 router)
 kill -KILL "$router"
-await "the router to die" ended "$router"
+# The thread that waits for the disk remains.
+await "the router to die" grep -q '^State:.Z' "/proc/$router/status"
 infer n1 mock || fail "no router replaced the one that cannot exit"
