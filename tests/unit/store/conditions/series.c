@@ -105,8 +105,9 @@ samples_are_combined_into_rows(void)
 		struct { int at_s; double counter; } samples[5];
 		const char	*rows;
 	} cases[] = {
+		/* A value counts for each second until the next sample. */
 		{ 1, { { 2, 0 }, { 10, 4 }, { 11, 5 }, { 18, 20 }, { 21, 0 } },
-		    "10=6,-1 20=14.5,2 " },
+		    "10=2.88889,-1 20=13.1,2 " },
 		{ 1, { { 5, 4 }, { 15, 4 }, { 25, 3 }, { 35, 0 } },
 		    "10=5,-1 20=15,0 30=25,-1 " },
 		{ 1, { { 5, 0 }, { 15, NAN }, { 25, 9 }, { 35, 0 } },
