@@ -153,10 +153,21 @@ resume() {
 	await 'the backends to be up' shown backend 'all(.state == "up")'
 	barrier
 }
+# ask_stopped ID COUNT PID...: stop the servers, and start a request as $client.
+# The core must not see them stopped before the request has been split.
+ask_stopped() {
+	local core body
+	core=$(pgrep -P "$droverd" -x drover-core)
+	body=$(request llama "$2")
+	kill -STOP "$core" "${@:3}"
+	ask "$1" /v1/embeddings "$body" &
+	client=$!
+	await 'the request to be split' output_has "$1\\.[0-9]" \
+	    "$bin/droverstat" -d "$work/run" -S router -t request -c id
+	kill -CONT "$core"
+}
 await 'nothing to run' running 0
-kill -STOP "$pid1" "$pid2"
-ask leaves /v1/embeddings "$(request llama 13)" &
-client=$!
+ask_stopped leaves 13 "$pid1" "$pid2"
 await 'two parts to run' running 2
 kill "$client"
 logged leaves '.state == "cancelled"'
@@ -173,8 +184,7 @@ count=0
 # An operator can cancel a split request by the ID of a part, or by its own.
 for id in by-part.1 by-parent; do
 	await 'both backends to get parts again' is_shared
-	kill -STOP "$pid1" "$pid2"
-	ask "${id%.1}" /v1/embeddings "$(request llama 13)" &
+	ask_stopped "${id%.1}" 13 "$pid1" "$pid2"
 	await 'a part to be listed' shown request \
 	    "any(.id == \"${id%.1}.1\")"
 	"$bin/droverctl" -d "$work/run" cancel "$id"
@@ -188,9 +198,7 @@ await 'both backends to get parts again' is_shared
 await 'nothing to run' running 0
 curl -sS --max-time 120 -o "$work/direct" "$llama1/v1/embeddings" \
     -d "$(request llama 14)"
-kill -STOP "$pid2"
-ask dies /v1/embeddings "$(request llama 14)" &
-client=$!
+ask_stopped dies 14 "$pid2"
 stays() {
 	gone "$client" ||
 	    shown route 'any(.backend == "llama2" and .in_flight == 1)'
