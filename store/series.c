@@ -467,7 +467,10 @@ series_add_row(struct series_set *set, struct series *series,
 	end_step(set, series, wall_ns);
 	if (series->bin.number > number)
 		omitted = count_omitted(series, interval_ns, wall_ns);
-	/* A slow tick stands for its step, but a wake-up does not. */
+	/*
+	 * Fill the start of a new step with the previous values after a
+	 * wake-up, and with the new ones after a slow tick.
+	 */
 	if (!is_slow)
 		repeat_gauges(series, omitted);
 	series->bin.last_ns = wall_ns;

@@ -279,7 +279,7 @@ note_routed_requests(struct core *core)
 			    PACE_USE : PACE_EVENT);
 }
 
-/* The history would extend such a rate to the next slow tick. */
+/* The history would repeat a nonzero rate until the next slow tick. */
 static bool
 has_rates(struct core *core)
 {

@@ -35,7 +35,8 @@ struct router_faults {
 		int64_t		since_ms;
 		/* Requests have failed after a canary succeeded. */
 		bool		needs_client;
-		bool		was_damaged;	/* at at_ms */
+		/* Its last explanation was model.damaged. */
+		bool		was_damaged;
 		bool		has_ended;
 	}	models[FINDING_ROWS_MAX];
 };

@@ -10,7 +10,7 @@
 
 /* The consequences of an event, such as a failed request, show in this time. */
 #define QUIET_MS	30000
-/* Any other request needs the fast tick only while it counts for the rates. */
+/* A successful request needs the fast tick only until the rates are zero. */
 #define QUIET_USE_MS	10000
 
 /* Zero it, and note a PACE_EVENT.  All times are from one steady clock. */

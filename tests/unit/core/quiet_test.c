@@ -112,7 +112,7 @@ one_heartbeat_in_four_is_due(void)
 static const struct suite_test tests[] = {
 	{ "each sign but a read is activity",
 	    each_sign_but_a_read_is_activity },
-	{ "a request counts until its rates are zero",
+	{ "a request delays the idle mode until the rates are zero",
 	    request_counts_until_its_rates_are_zero },
 	{ "only a series of reads is a watcher",
 	    only_a_series_of_reads_is_a_watcher },
